@@ -9,7 +9,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.FitQuality;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.data.CachedInput;
+import dev.triptych.spark.data.EncodedRows;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.read.Holdout;
 import java.util.Arrays;
@@ -25,17 +25,17 @@ import org.jspecify.annotations.Nullable;
 final class CommandFitter implements Fitter, AutoCloseable {
   /** Lays out the loaded rows anew. */
   interface Reload {
-    LoadedProblem apply(ProblemLoader loader, CachedInput rows);
+    LoadedProblem apply(ProblemLoader loader, @Nullable EncodedRows rows);
   }
 
   private final ProblemLoader loader;
   private final LoadedProblem problem;
-  private final CachedInput all;
+  private final @Nullable EncodedRows all;
   private final Reload reload;
-  private final CachedInput ofWarmUp = new CachedInput();
-  private @Nullable JavaRDD<ExampleBlock> heldOut;
+  private EncodedRows.@Nullable Split warmUp;
 
-  CommandFitter(ProblemLoader loader, LoadedProblem problem, CachedInput all, Reload reload) {
+  CommandFitter(
+      ProblemLoader loader, LoadedProblem problem, @Nullable EncodedRows all, Reload reload) {
     this.loader = loader;
     this.problem = problem;
     this.all = all;
@@ -56,7 +56,8 @@ final class CommandFitter implements Fitter, AutoCloseable {
 
   @Override
   public void splitWarmUp(double share) {
-    heldOut = all.split(new Holdout(1 - share, loader.experiment().seed() + 1), ofWarmUp);
+    warmUp =
+        Objects.requireNonNull(all).split(new Holdout(1 - share, loader.experiment().seed() + 1));
   }
 
   @Override
@@ -65,7 +66,7 @@ final class CommandFitter implements Fitter, AutoCloseable {
     Variant variant = setup.variant();
     Experiment training = loader.experiment().training(variant, setup.numReplicas());
     LoadedProblem own =
-        reload.apply(loader.of(training), isWarmUp && heldOut != null ? ofWarmUp : all);
+        reload.apply(loader.of(training), isWarmUp && warmUp != null ? warmUp.training() : all);
     Experiment resolved = training.withWorkers(own.layout().numTrainers());
     try (TrainingSession session = own.newSession(resolved)) {
       Budget budget =
@@ -95,7 +96,8 @@ final class CommandFitter implements Fitter, AutoCloseable {
       Double value = TestMetrics.of(problem, run, model).get(metric.fieldName);
       return value == null ? null : new FitQuality(metric.label, value, List.of());
     }
-    JavaRDD<ExampleBlock> rows = hasTestSet() ? problem.data().test() : heldOut;
+    JavaRDD<ExampleBlock> rows =
+        hasTestSet() ? problem.data().test() : warmUp == null ? null : warmUp.heldOut();
     if (rows == null || run.weights() == null) {
       return null;
     }
@@ -126,8 +128,9 @@ final class CommandFitter implements Fitter, AutoCloseable {
 
   @Override
   public void close() {
-    ofWarmUp.close();
-    all.close();
+    if (warmUp != null) {
+      warmUp.training().close();
+    }
     problem.close();
   }
 }

@@ -19,8 +19,7 @@ import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.RunsFile;
-import dev.triptych.spark.data.LoadedInput;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.RowLimit;
@@ -261,11 +260,11 @@ public final class ComparedEstimator {
         "--target %s: implicit feedback takes no such target; name an objective, or no target",
         target);
     experiment.checkTarget(objective.model().labelKind(), name());
-    SummarizedData rows = problem.rows().apply(request);
+    TrainingData rows = problem.rows().apply(request);
     return new LoadedProblem(
         problem,
-        new LoadedInput(
-            rows, InputSchema.ofVectors(rows.data().numFeatures(), List.of(), 1), null, null),
+        new LoadedProblem.Input(
+            rows, InputSchema.ofVectors(rows.numFeatures(), List.of(), 1), null, null),
         notes,
         new RunsFile.Problem(
             name(),
@@ -275,7 +274,7 @@ public final class ComparedEstimator {
             null),
         LoadedProblem.facts(
             "DataFrame",
-            rows.data(),
+            rows,
             objective.model(),
             null,
             Map.of("estimator", call(Map.of(), Set.of("mode")))),

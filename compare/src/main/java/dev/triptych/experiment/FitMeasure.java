@@ -132,7 +132,7 @@ final class FitMeasure implements Trials.Measure {
     Experiment training = experiment.training(variant, null);
     Request request = new Requests(training, problem.training().generalization()).ofLayout(null);
     Model model = problem.objective().model();
-    DataSummary summary = problem.input().summarized().summary();
+    DataSummary summary = problem.data().summary();
     Replicas replicas = Replicas.ofWhole(request, model, summary, share, resources);
     if (replicas != null && replicas.dependOnNetwork()) {
       Resources measured = LinkProbe.measured(problem.data().blocks().context(), resources);

@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.ExposureSums;
 import dev.triptych.core.metrics.Metric;
@@ -17,13 +18,12 @@ import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
-import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.BestConstant;
 import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.read.InputNotes;
+import dev.triptych.spark.table.InputSchema;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Locale;
@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LoadedProblem(
     TrainingProblem training,
-    LoadedInput input,
+    Input input,
     InputNotes notes,
     RunsFile.Problem problem,
     RunsFile.Data facts,
@@ -55,10 +55,21 @@ public record LoadedProblem(
     Runnable release,
     @Nullable Fitter fitter)
     implements AutoCloseable {
+  /**
+   * Training data, and what is needed to apply a model to raw rows.
+   *
+   * @param scaling that was applied to the encoded features, or null
+   * @param ratings users and items of a factorization that steps on single ratings, or null
+   */
+  public record Input(
+      TrainingData data,
+      InputSchema schema,
+      @Nullable FeatureScaling scaling,
+      @Nullable Ratings ratings) {}
 
   public LoadedProblem(
       TrainingProblem training,
-      LoadedInput input,
+      Input input,
       InputNotes notes,
       RunsFile.Problem problem,
       RunsFile.Data facts,
@@ -100,7 +111,7 @@ public record LoadedProblem(
   }
 
   Layout layout() {
-    return input.summarized().summary().layout();
+    return data().summary().layout();
   }
 
   public TrainingData data() {
@@ -114,13 +125,13 @@ public record LoadedProblem(
             && test != null
             && hasKnownClasses(test, input, objective().model());
     return training
-        .session(input.summarized(), experiment.seed())
+        .session(data(), experiment.seed())
         .withTracedTest(tracesTest ? test : null)
         .withSimulated(experiment.simulated() == null ? null : simulatedCluster(experiment));
   }
 
   /** Returns false if a row has no loss because training lacks its class; may run a Spark job. */
-  static boolean hasKnownClasses(JavaRDD<ExampleBlock> rows, LoadedInput input, Model model) {
+  static boolean hasKnownClasses(JavaRDD<ExampleBlock> rows, Input input, Model model) {
     int numClasses = input.schema().classes().size();
     return model.labelKind() != LabelKind.CLASS
         || rows.filter(
@@ -177,26 +188,27 @@ public record LoadedProblem(
     return TaskSlots.resources(data().blocks().context(), slots).simulated(slots, perHost);
   }
 
-  /** The same for a simulation, with its workers or replicas. */
+  /** Returns the same problem with the rows of a simulation's workers or replicas. */
   LoadedProblem gathered(Experiment simulation) {
+    TrainingData all = data();
     Replicas replicas = layout().replicas();
-    SummarizedData all = input.summarized();
-    SummarizedData rows =
+    TrainingData rows =
         replicas == null
-            ? all.gathered(simulation.workers(), simulation.mayValidate())
+            ? all.gathered(
+                Layout.given(simulation.workers(), false, "simulated"), simulation.mayValidate())
             : all.gathered(
                 Planner.layout(
                     new Requests(simulation).ofLayout(null),
                     new Layout.Input(
-                        data().rowsPerWorker(),
-                        data().numFeatures(),
-                        data().numStored(),
+                        all.rowsPerWorker(),
+                        all.numFeatures(),
+                        all.numStored(),
                         replicas.costs().width(),
                         false),
                     simulatedCluster(simulation)),
                 true);
-    return new LoadedProblem(
-        training, input.with(rows), notes, problem, facts, null, rows.data()::unpersist);
+    Input gathered = new Input(rows, input.schema, input.scaling, input.ratings);
+    return new LoadedProblem(training, gathered, notes, problem, facts, null, rows::unpersist);
   }
 
   /** Returns the objective of the best constant, or null if it is unknown; runs Spark jobs. */

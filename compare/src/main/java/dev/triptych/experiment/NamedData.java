@@ -17,7 +17,7 @@ import dev.triptych.datasets.SyntheticSpec;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
-import dev.triptych.spark.data.LoadedInput;
+import dev.triptych.spark.data.ParsedInput;
 import dev.triptych.spark.data.RatingSource;
 import java.io.IOException;
 import java.util.Arrays;
@@ -100,7 +100,7 @@ record NamedData(
    * @param validation the same of {@code --validation}
    * @throws InvalidInputException if they cannot be had
    */
-  LoadedInput load(InputLoader loader, @Nullable String test, @Nullable String validation) {
+  ParsedInput load(InputLoader loader, @Nullable String test, @Nullable String validation) {
     require(!hasRatings(false), "--data %s: ratings are trained with --problem mf", data);
     if (generated != null) {
       require(
@@ -116,7 +116,7 @@ record NamedData(
     DataSource validationSource = validation == null ? null : testSource(validation, loader);
     if (catalogued == null) {
       DataSource testSource = test == null ? null : testSource(test, loader);
-      return loader.load(DataSource.of(data), testSource, validationSource);
+      return loader.read(DataSource.of(data), testSource, validationSource);
     }
     Fetch.Fetched train = progress.fetch(catalogued, "train");
     DataSource testSource =
@@ -127,9 +127,10 @@ record NamedData(
     LoadOptions ofSet =
         options.withLabels(new LabelRule(options.labels().kind(), train.labelMap()));
     return loader
-        .withOptions(
-            options.numFeatures() == null ? ofSet.withNumFeatures(catalogued.features()) : ofSet)
-        .load(source(train, loader), testSource, validationSource);
+        .with(
+            options.numFeatures() == null ? ofSet.withNumFeatures(catalogued.features()) : ofSet,
+            loader.notes())
+        .read(source(train, loader), testSource, validationSource);
   }
 
   /** Generated labels bypass the readers' checks, so they are matched to the problem here. */

@@ -6,10 +6,10 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.spark.data.LoadedInput;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of an objective that the options leave open.
@@ -61,10 +61,10 @@ record ProblemDefaults(Experiment experiment, NamedData named, boolean isFitted)
   }
 
   /** Returns the objective, given the manifest of any checkpoint that the run resumes. */
-  PenaltySearch.Result objective(Model model, LoadedInput input, Map<String, String> manifest) {
-    if (searches()) {
-      ExampleBlock sample = Objects.requireNonNull(input.sample());
-      return new PenaltySearch(model, sample, input.data().numRows())
+  PenaltySearch.Result objective(
+      Model model, @Nullable ExampleBlock sample, long numRows, Map<String, String> manifest) {
+    if (sample != null) {
+      return new PenaltySearch(model, sample, numRows)
           .choose(isLambdaSet() ? (Double) spec().lambda() : null, spec().elasticNet());
     }
     return new PenaltySearch.Result(

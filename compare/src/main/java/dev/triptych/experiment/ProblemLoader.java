@@ -9,32 +9,35 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
-import dev.triptych.spark.data.CachedInput;
+import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.ClassWeights;
 import dev.triptych.spark.data.DataDistribution;
+import dev.triptych.spark.data.EncodedRows;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
-import dev.triptych.spark.data.LoadPlan;
-import dev.triptych.spark.data.LoadedInput;
+import dev.triptych.spark.data.ParsedInput;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Scale;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +48,8 @@ record ProblemLoader(
     InputLoader loader,
     NamedData named,
     ProblemDefaults defaults,
-    Request request) {
-
+    Request request,
+    int numSlots) {
   /** Simulated workers need no tasks; their shares are cut later. */
   private static final int TASKS_OF_SIMULATION = 4;
 
@@ -61,7 +64,7 @@ record ProblemLoader(
     ProblemSpec problem = experiment.problem();
 
     NamedData named = NamedData.of(problem.data(), spark.sessionState().newHadoopConf(), progress);
-    boolean isRatings = problem.model().isRatings();
+
     ProblemDefaults defaults = ProblemDefaults.of(experiment, named);
     boolean dependsOnLabels = problem.partition().kind() == DataDistribution.Kind.DIRICHLET;
     if (workers != null && experiment.simulated() != null && !dependsOnLabels) {
@@ -85,63 +88,32 @@ record ProblemLoader(
                 ? null
                 : new Holdout(problem.holdoutShare(), experiment.seed(), problem.isHoldoutRandom()),
             new InputNotes(),
-            new LoadPlan(
-                request,
-                problem.model().weightsPerFeature(),
-                numSlots,
-                !experiment.stragglers().isNone(),
-                limit,
-                experiment.timesWholeFits() ? new CachedInput() : null,
-                defaults.searches()));
-    ProblemLoader load = new ProblemLoader(experiment, loader, named, defaults, request);
-    try {
-      return isRatings ? new RatingsProblemLoader(load).problem() : load.examples();
-    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      Optional.ofNullable(loader.plan().cache()).ifPresent(CachedInput::close);
-      throw e;
-    }
+            limit);
+    ProblemLoader load = new ProblemLoader(experiment, loader, named, defaults, request, numSlots);
+    return problem.model().isRatings() ? new RatingsProblemLoader(load).problem() : load.examples();
   }
 
   /** Returns the loader that a training on the same input would have. */
   ProblemLoader of(Experiment training) {
-    int numSlots = Math.max(1, TaskSlots.now(loader.spark().sparkContext()));
-    Choice<Integer> fixed = ExperimentRunner.fixedWorkers(training, numSlots);
-    Request own = new Requests(training).ofLayout(fixed);
-    LoadOptions read = loader.options();
-    LoadOptions options =
-        new LoadOptions(
-            workers(training, fixed, numSlots).value(),
-            read.distribution(),
-            read.seed(),
-            read.numFeatures(),
-            read.scale(),
-            read.labels(),
-            read.labelColumn());
-    LoadPlan plan =
-        new LoadPlan(
-            own, loader.plan().weightsPerFeature(), numSlots, false, RowLimit.NONE, null, false);
+    int slots = Math.max(1, TaskSlots.now(loader.spark().sparkContext()));
+    Choice<Integer> fixed = ExperimentRunner.fixedWorkers(training, slots);
+    LoadOptions options = loader.options().withWorkers(workers(training, fixed, slots).value());
     return new ProblemLoader(
         training,
-        new InputLoader(
-            loader.spark(),
-            options,
-            loader.reading(),
-            loader.columns(),
-            loader.holdout(),
-            new InputNotes(),
-            plan),
+        loader.with(options, new InputNotes()),
         named,
         defaults,
-        own);
+        new Requests(training).ofLayout(fixed),
+        slots);
   }
 
-  /** Lets a comparison time whole fits of a problem, if it does that. */
-  LoadedProblem withFitter(LoadedProblem problem, CommandFitter.Reload reload) {
-    CachedInput cache = loader.plan().cache();
-    if (cache == null) {
+  /** Lets a comparison time whole fits of a problem, if it does that. Ratings have no rows here. */
+  LoadedProblem withFitter(
+      LoadedProblem problem, @Nullable EncodedRows rows, CommandFitter.Reload reload) {
+    if (!experiment.timesWholeFits()) {
       return problem;
     }
-    CommandFitter fitter = new CommandFitter(this, problem, cache, reload);
+    CommandFitter fitter = new CommandFitter(this, problem, rows, reload);
     return problem.with(fitter::close, fitter);
   }
 
@@ -158,55 +130,72 @@ record ProblemLoader(
 
   private LoadedProblem examples() {
     ProblemSpec problem = experiment.problem();
-    LoadedInput loaded = named.load(loader, problem.test(), problem.validationData());
-    LoadedInput read =
-        problem.numClasses() != null && problem.model().name().equals(ModelSpec.SOFTMAX)
-            ? withClasses(loaded, problem.numClasses())
-            : loaded;
-    LoadedInput input = weighted(read);
-    Model model =
-        problem
-            .model()
-            .build(
-                input.data().numFeatures(),
-                input.schema().classes().size(),
-                defaults.hasIntercept());
-    requireKnownClasses(input, model);
-    PenaltySearch.Result chosen = defaults.objective(model, input, resumedManifest());
-    describe(input, chosen);
-    return withFitter(
-        examples(input, chosen),
-        (training, rows) -> {
-          SummarizedData data = rows.load(training.loader.plan(), read.data().test());
-          LoadedProblem own = training.examples(training.weighted(read.with(data)), chosen);
-          // The test set outlives this fit.
-          return own.with(
-              () -> {
-                own.data().blocks().unpersist(false);
-                own.data().compact().unpersist(false);
-              },
-              null);
-        });
+    ParsedInput parsed = named.load(loader, problem.test(), problem.validationData());
+    List<Runnable> releases = new ArrayList<>(List.of(parsed::close));
+    Runnable release = () -> releases.forEach(Runnable::run);
+    try {
+      EncodedRows rows = parsed.rows();
+      InputSchema schema = withClasses(parsed.schema());
+      ExampleBlock sample = defaults.searches() ? rows.sample(PenaltySearch.MAX_VALUES) : null;
+      // Whole fits lay out the same rows again.
+      Assigned assigned =
+          assign(experiment.timesWholeFits() ? rows.borrowed() : rows, parsed, schema);
+      LoadedProblem.Input input = assigned.input;
+      releases.add(input.data()::release);
+      Model model =
+          problem
+              .model()
+              .build(rows.numFeatures(), schema.classes().size(), defaults.hasIntercept());
+      requireKnownClasses(input, parsed.validation(), model);
+      PenaltySearch.Result chosen =
+          defaults.objective(
+              model,
+              sample == null ? null : assigned.weighing.apply(sample),
+              input.data().numRows(),
+              resumedManifest());
+      describe(input, chosen);
+      return withFitter(
+          examples(assigned, chosen).with(release, null),
+          rows,
+          (training, some) ->
+              training.examples(
+                  training.assign(Objects.requireNonNull(some).borrowed(), parsed, schema),
+                  chosen));
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      release.run();
+      throw e;
+    }
   }
 
-  /** Applies {@code --class-weights}. */
-  private LoadedInput weighted(LoadedInput input) {
+  /** Rows that are laid out for this experiment, after {@code --class-weights}. */
+  private record Assigned(
+      LoadedProblem.Input input,
+      BlockTransform weighing,
+      @Nullable JavaRDD<ExampleBlock> validation) {}
+
+  private Assigned assign(EncodedRows rows, ParsedInput parsed, InputSchema schema) {
     ProblemSpec problem = experiment.problem();
-    if (problem.classWeights() == null) {
-      return input;
-    }
+    int width = problem.model().weightsPerFeature();
     // Catalog datasets are documented with their mapped labels.
-    LoadedInput weighted =
-        ClassWeights.parse(
+    ClassWeights weights =
+        problem.classWeights() == null
+            ? null
+            : ClassWeights.parse(
                 problem.classWeights(),
                 problem.model().labelKind(),
-                named.catalogued() == null ? new ClassLabels(input.schema().classes()) : null)
-            .weigh(input);
-    return weighted.with(
-        weighted.summarized().profiled(loader.plan().statistics(input.data().numFeatures())));
+                named.catalogued() == null ? new ClassLabels(schema.classes()) : null);
+    Layout layout = rows.layout(request, width, !experiment.stragglers().isNone(), numSlots);
+    DataSummary.Statistics wanted = request.statistics((long) rows.numFeatures() * width);
+    TrainingData data = rows.load(layout, weights == null ? wanted : DataSummary.Statistics.NONE);
+    BlockTransform weighing = weights == null ? block -> block : weights.weighing(data);
+    data = weights == null ? data : data.replacedBy(weighing, wanted);
+    return new Assigned(
+        new LoadedProblem.Input(data.withTest(parsed.test()), schema, rows.scaling(), null),
+        weighing,
+        parsed.validation() == null ? null : parsed.validation().map(weighing::apply));
   }
 
-  private void describe(LoadedInput input, PenaltySearch.Result chosen) {
+  private void describe(LoadedProblem.Input input, PenaltySearch.Result chosen) {
     InputNotes notes = loader.notes();
     if (input.scaling() != null && defaults.scale().equals("auto")) {
       notes.add("Scale", "numbers standardized");
@@ -222,7 +211,7 @@ record ProblemLoader(
     }
   }
 
-  private LoadedProblem examples(LoadedInput input, PenaltySearch.Result chosen) {
+  private LoadedProblem examples(Assigned rows, PenaltySearch.Result chosen) {
     ProblemSpec problem = experiment.problem();
     ModelSpec spec = problem.model();
     Objective objective = chosen.objective();
@@ -239,10 +228,17 @@ record ProblemLoader(
             ? named.optimum(spec.name(), objective.lambda(), defaults.hasIntercept())
             : null;
     return problem(
-        objective, input, chosen.decisions(), optimum, Map.of("scale", defaults.scale()), null);
+        objective,
+        rows.input,
+        rows.validation,
+        chosen.decisions(),
+        optimum,
+        Map.of("scale", defaults.scale()),
+        null);
   }
 
-  private void requireKnownClasses(LoadedInput input, Model model) {
+  private void requireKnownClasses(
+      LoadedProblem.Input input, @Nullable JavaRDD<ExampleBlock> validation, Model model) {
     ModelSpec spec = experiment.problem().model();
     int numClasses = input.schema().classes().size();
     require(
@@ -252,7 +248,7 @@ record ProblemLoader(
         "--layers %s: expected %d as the last size, one for each class of the data",
         spec.sizes(),
         numClasses);
-    JavaRDD<ExampleBlock> validation = input.validation();
+
     require(
         validation == null || LoadedProblem.hasKnownClasses(validation, input, model),
         "--validation: expected only the %d classes of the training data; remove the other rows",
@@ -266,7 +262,8 @@ record ProblemLoader(
 
   LoadedProblem problem(
       Objective objective,
-      LoadedInput input,
+      LoadedProblem.Input input,
+      @Nullable JavaRDD<ExampleBlock> validation,
       List<Decision> earlier,
       @Nullable Double optimum,
       Map<String, String> found,
@@ -274,19 +271,26 @@ record ProblemLoader(
     TrainingProblem training =
         new TrainingProblem(
             objective,
-            unused -> input.summarized(),
+            unused -> input.data(),
             null,
-            input::validation,
+            () -> validation,
             Requests.generalization(experiment),
             earlier,
             false,
             null);
-    return problem(training, input, optimum, found, ratings, input.data()::unpersist);
+    return problem(
+        training,
+        input,
+        optimum,
+        found,
+        ratings,
+        // A test set of examples outlives each of the fits on them.
+        ratings == null ? input.data()::release : input.data()::unpersist);
   }
 
   LoadedProblem problem(
       TrainingProblem training,
-      LoadedInput input,
+      LoadedProblem.Input input,
       @Nullable Double optimum,
       Map<String, String> found,
       @Nullable LoadedRatings ratings,
@@ -334,36 +338,30 @@ record ProblemLoader(
   }
 
   /** Implements {@code --classes}: adds the numbered classes that the training data lacks. */
-  private static LoadedInput withClasses(LoadedInput input, int numClasses) {
-    InputSchema schema = input.schema();
+  private InputSchema withClasses(InputSchema schema) {
+    Integer numClasses = experiment.problem().numClasses();
     int found = schema.classes().size();
-    if (found == numClasses) {
-      return input;
+    if (numClasses == null
+        || found == numClasses
+        || !experiment.problem().model().name().equals(ModelSpec.SOFTMAX)) {
+      return schema;
     }
     require(
         found < numClasses && schema.classes().equals(ClassLabels.numbered(found).names()),
         "--classes %d: the data has %d classes; omit --classes",
         numClasses,
         found);
-    InputSchema extended =
-        new InputSchema(
-            schema.columns(),
-            schema.hasHeader(),
-            schema.label(),
-            ClassLabels.numbered(numClasses).names(),
-            schema.features(),
-            schema.numHashed(),
-            schema.decimal(),
-            schema.missingValues(),
-            schema.indexBase(),
-            schema.exposure(),
-            schema.notation());
-    return new LoadedInput(
-        input.summarized(),
-        extended,
-        input.scaling(),
-        input.ratings(),
-        input.validation(),
-        input.sample());
+    return new InputSchema(
+        schema.columns(),
+        schema.hasHeader(),
+        schema.label(),
+        ClassLabels.numbered(numClasses).names(),
+        schema.features(),
+        schema.numHashed(),
+        schema.decimal(),
+        schema.missingValues(),
+        schema.indexBase(),
+        schema.exposure(),
+        schema.notation());
   }
 }

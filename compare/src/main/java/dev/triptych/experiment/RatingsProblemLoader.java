@@ -15,7 +15,6 @@ import dev.triptych.core.plan.Generalization;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.ml.recommendation.RatingProblem;
-import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.RatingSource;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
@@ -80,6 +79,7 @@ record RatingsProblemLoader(ProblemLoader load) {
       }
       return load.withFitter(
           closing(loaded, ratings),
+          null,
           (training, unused) ->
               new RatingsProblemLoader(training)
                   .layOut(source, ratings, share, solver, feedback, null));
@@ -195,8 +195,7 @@ record RatingsProblemLoader(ProblemLoader load) {
       als.setMaxIter((int) Math.ceil(experiment.epochs()));
     }
     Choice<Integer> workers =
-        ProblemLoader.workers(
-            experiment, load.request().workers(), load.loader().plan().numSlots());
+        ProblemLoader.workers(experiment, load.request().workers(), load.numSlots());
     RatingProblem ratings =
         new RatingProblem(als, table, workers, load.request(), load.resumedManifest());
     if (loaded.isImplicit()) {
@@ -205,7 +204,7 @@ record RatingsProblemLoader(ProblemLoader load) {
     TrainingProblem training = ratings.problem(generalization);
     return load.problem(
         training,
-        new LoadedInput(training.rows().apply(load.request()), source.schema(), null, null),
+        new LoadedProblem.Input(training.rows().apply(load.request()), source.schema(), null, null),
         null,
         facts,
         loaded,
@@ -226,12 +225,14 @@ record RatingsProblemLoader(ProblemLoader load) {
       RatingSource source, LoadedRatings loaded, double share, Choice<RatingsPlan.Solver> solver) {
     Experiment experiment = load.experiment();
     ModelSpec spec = experiment.problem().model();
-    LoadedInput input = source.asRows(load.loader().options(), share);
-    Ratings ratings = Objects.requireNonNull(input.ratings());
+    Ratings ratings = source.asRows(load.loader().options(), share);
+    LoadedProblem.Input input =
+        new LoadedProblem.Input(ratings.data().asGiven("ratings"), source.schema(), null, ratings);
     Model model = ratings.model(spec.factors(), true, initialScale(experiment));
     return load.problem(
         new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
         input,
+        null,
         List.of(RatingsPlan.line(solver)),
         null,
         sizes(ratings.users().length, ratings.items().length),

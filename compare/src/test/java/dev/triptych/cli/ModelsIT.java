@@ -9,17 +9,16 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
-import dev.triptych.spark.data.LoadPlan;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.testing.DatasetMirror;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.recommendation.ALS;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -153,9 +152,9 @@ class ModelsIT {
             ColumnOptions.ofLabel(null),
             null,
             new InputNotes(),
-            LoadPlan.COMPLETE);
+            RowLimit.NONE);
     Ratings ratings =
-        Objects.requireNonNull(loader.loadRatings(DataSource.of(file), 0.2).ratings());
+        loader.openRatings(DataSource.of(file), null, false).asRows(loader.options(), 0.2);
     Dataset<Row> train = table(ratings, ratings.data().blocks()).cache();
     JavaRDD<ExampleBlock> heldOut = ratings.data().test();
     assertThat(heldOut).isNotNull();

@@ -24,13 +24,12 @@ import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.datasets.SyntheticSpec;
+import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
-import dev.triptych.spark.data.LoadedInput;
 import dev.triptych.spark.data.Scale;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.testing.Sampled;
@@ -86,9 +85,9 @@ class ServedModelIT {
     Location out = Location.of("--out", folder.toString(), new SparkConf());
     String path = out.resolve("weights/async").url();
     // Halving is exact, and shows that the weights are saved for unscaled features.
-    LoadedInput input =
-        new LoadedInput(
-            SummarizedData.of(data, ""),
+    LoadedProblem.Input input =
+        new LoadedProblem.Input(
+            data,
             InputSchema.ofVectors(FEATURES, List.of("0", "1"), 1),
             FeatureScaling.factor(FEATURES, 0.5),
             null);

@@ -13,6 +13,7 @@ import dev.triptych.ml.regression.LinearRegression;
 import dev.triptych.ml.tuning.CrossValidator;
 import dev.triptych.ml.tuning.TrainValidationSplit;
 import dev.triptych.spark.data.DataLoader;
+import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.read.InternalRows;
 import dev.triptych.testing.SparkSessions;
@@ -220,9 +221,14 @@ class SessionSettingsIT {
                     .collectAsList())
             .isNotEmpty();
       }
-      case DATA_LOADER ->
-          DataLoader.load(table.select("label", "x"), LoadOptions.of(2, 1, LabelKind.REAL))
-              .unpersist();
+      case DATA_LOADER -> {
+        table.select("label", "x").createOrReplaceTempView("to_load");
+        DataLoader.load(
+                table.sparkSession(),
+                DataSource.of("table:to_load"),
+                LoadOptions.of(2, 1, LabelKind.REAL))
+            .unpersist();
+      }
       case COMPARISON ->
           assertThat(
                   Comparison.run(

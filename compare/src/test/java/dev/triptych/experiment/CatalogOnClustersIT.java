@@ -9,10 +9,10 @@ import dev.triptych.datasets.Dataset;
 import dev.triptych.datasets.Fetch;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
-import dev.triptych.spark.data.LoadPlan;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.testing.SharedCluster;
 import dev.triptych.testing.SparkSessions;
@@ -101,10 +101,10 @@ class CatalogOnClustersIT {
             ColumnOptions.ofLabel(null),
             null,
             new InputNotes(),
-            LoadPlan.COMPLETE);
+            RowLimit.NONE);
     return NamedData.of(name, spark.sparkContext().hadoopConfiguration(), new Downloaded(file))
         .load(loader, "a9a:test", null)
-        .data();
+        .load();
   }
 
   private record Downloaded(Path file) implements Progress {

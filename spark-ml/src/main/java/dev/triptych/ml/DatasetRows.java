@@ -12,30 +12,28 @@ import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.data.LabelReader;
 import dev.triptych.core.data.LabelRule;
-import dev.triptych.core.data.OccurringFeatures;
 import dev.triptych.core.family.linear.GramPlan;
 import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.CostModel;
-import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
-import dev.triptych.ml.DatasetStatistics.BlockSummary;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.TreeReduction;
-import dev.triptych.spark.data.BlockSummarizer;
 import dev.triptych.spark.data.BlockTransform;
+import dev.triptych.spark.data.EncodedRows;
 import dev.triptych.spark.data.LoadOptions;
+import dev.triptych.spark.data.OccurringFeatures;
 import dev.triptych.spark.data.PackedRows;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.RowSummary;
+import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.VectorRows;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.InternalRows;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -43,6 +41,7 @@ import java.util.stream.IntStream;
 import org.apache.commons.lang3.ArrayUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function;
 import org.apache.spark.ml.PredictorParams;
 import org.apache.spark.ml.classification.Classifier;
 import org.apache.spark.ml.feature.Instance;
@@ -196,10 +195,7 @@ public final class DatasetRows implements AutoCloseable {
     int[] kept = stored.map(j -> all[j]).toArray();
     // A model needs at least one feature.
     int[] more = required.length + kept.length == 0 ? new int[] {0} : required;
-    kept =
-        new FeatureHistogram(kept, new long[kept.length])
-            .merge(new FeatureHistogram(more, new long[more.length]))
-            .features();
+    kept = FeatureHistogram.union(kept, more);
     if (!Arrays.equals(kept, all)) {
       FeatureIndex index = new FeatureIndex(kept);
       FeatureStatistics features =
@@ -218,16 +214,16 @@ public final class DatasetRows implements AutoCloseable {
 
   /** Summarizes the {@link #blocks}; a Spark job. */
   public <T> T summarize(
-      BlockSummarizer<T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
+      Function<Iterator<ExampleBlock>, T> summarizer,
+      TreeReduction.Merge<T> merge,
+      long bytesEach) {
     return Objects.requireNonNull(packed).summarize(summarizer, merge, bytesEach);
   }
 
   /** Plans the memory of a direct solver, after reading the rows. */
   public GramPlan gramPlan() {
     return GramPlan.of(
-        statisticsOfAny().numFeatures(),
-        Objects.requireNonNull(packed).numBytes(),
-        TaskSlots.resources(spark(), spark().defaultParallelism()));
+        statisticsOfAny().numFeatures(), Objects.requireNonNull(packed).numBytes(), resources());
   }
 
   /** Adds rows over the {@linkplain #keepColumns kept columns}; a Spark job. */
@@ -270,15 +266,8 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   /** Reads and caches the rows; a Spark job. */
-  private PackedRows read(List<BlockSummary> parts) {
-    boolean haveClasses = params instanceof Classifier;
-    PackedRows rows =
-        VectorRows.read(
-            table,
-            largestClass,
-            aggregationDepth(),
-            count -> blocks -> new BlockSummary(blocks, haveClasses, count),
-            parts::add);
+  private PackedRows read() {
+    PackedRows rows = VectorRows.read(table, largestClass, aggregationDepth());
     packed = rows;
     if (rows.hasInvalidRow()) {
       checked.get().count(); // Fails with MLlib's message.
@@ -290,64 +279,39 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   private DatasetStatistics look() {
-    List<BlockSummary> parts = new ArrayList<>();
-    PackedRows rows = read(parts);
-    FeatureStatistics labels = new FeatureStatistics(1);
-    long numStored = 0;
-    int numFeatures = 0;
-    double[] classWeights = new double[0];
-    for (BlockSummary part : parts) {
-      if (part.labels.numRows() == 0) {
-        continue;
-      }
-      if (numFeatures > 0) {
-        VectorRows.requireSize(numFeatures, part.numFeatures);
-      }
-      numFeatures = part.numFeatures;
-      numStored += part.numStored;
-      labels.merge(part.labels);
-      double[] sum =
-          Arrays.copyOf(classWeights, Math.max(classWeights.length, part.classWeights.length));
-      for (int k = 0; k < part.classWeights.length; k++) {
-        sum[k] += part.classWeights[k];
-      }
-      classWeights = sum;
-    }
+    PackedRows rows = read();
+    RowSummary seen = rows.summary();
+    FeatureStatistics labels = seen.profile().labels();
+    int numFeatures = seen.numFeatures();
     if (mayBeEmpty && labels.numRows() == 0) {
-      return new DatasetStatistics(0, labels, labels, classWeights);
+      return new DatasetStatistics(0, labels, labels, seen.classWeights());
     }
     Predef.require(labels.numRows() > 0, () -> "Nothing has been added to this summarizer.");
-    FeatureStatistics features = BlockSummary.featuresOf(parts);
-    boolean dropsAbsent =
-        CostModel.isWide(numFeatures)
-            && dropsAbsentFeatures()
-            && numStored < labels.numRows() * (double) numFeatures;
-    boolean hasOnlyOnes = parts.stream().allMatch(part -> part.hasOnlyOnes);
-    if (CostModel.isWide(numFeatures)) {
-      int width = classWeights.length > 2 ? classWeights.length : 1;
-      Resources resources = TaskSlots.resources(spark(), spark().defaultParallelism());
-      sharded =
-          ShardedFit.of(
-              new Sharding(numFeatures, Math.min(numFeatures, numStored), width, resources),
-              rows,
-              mayShard(),
-              hasOnlyOnes);
+    boolean isWide = CostModel.isWide(numFeatures);
+    if (isWide) {
+      int width = seen.classWeights().length > 2 ? seen.classWeights().length : 1;
+      Sharding atMost =
+          new Sharding(numFeatures, Math.min(numFeatures, seen.numStored()), width, resources());
+      sharded = ShardedFit.of(atMost, rows, mayShard(), seen.hasOnlyOnes());
     }
+    FeatureStatistics features = seen.profile().features();
     if (sharded != null) {
       columns = sharded.kept();
-      features = labels.renumbered(j -> -1, 0);
-    } else if (dropsAbsent && hasOnlyOnes) {
-      FeatureHistogram occurring = rows.histogram(numFeatures);
-      columns = occurring.features();
-      features = FeatureStatistics.ofOnes(labels.numRows(), occurring.counts());
-    } else if (dropsAbsent) {
-      OccurringFeatures occurring = rows.occurring(numFeatures);
+      features = labels.slice(0, 0);
+    } else if (isWide
+        && dropsAbsentFeatures()
+        && seen.numStored() < labels.numRows() * (double) numFeatures) {
+      OccurringFeatures occurring = rows.occurring();
       columns = occurring.features();
       features = occurring.statistics();
     } else if (features == null) {
       features = rows.statistics(numFeatures);
     }
-    return new DatasetStatistics(numFeatures, features, labels, classWeights);
+    return new DatasetStatistics(numFeatures, features, labels, seen.classWeights());
+  }
+
+  private Resources resources() {
+    return TaskSlots.resources(spark(), spark().defaultParallelism());
   }
 
   private boolean mayShard() {
@@ -382,23 +346,27 @@ public final class DatasetRows implements AutoCloseable {
    *
    * @throws InvalidInputException if a label is none for the model
    */
-  SummarizedData assign(Request request, Model model) {
+  TrainingData assign(Request request, Model model) {
     DatasetStatistics seen = statistics();
-    PackedRows rows = Objects.requireNonNull(packed);
-    Layout layout =
-        rows.layout(
-            request,
-            model.numFeatures(),
-            model.parametersPerFeature(),
-            false,
-            spark().defaultParallelism());
-    return rows.assigned(
-        layout,
-        LoadOptions.of(layout.workers().value(), params.getSeed(), model.labelKind()),
-        preparation(model.labelKind(), seen),
-        columns != null,
-        new DataProfile(seen.labels(), seen.features()),
-        columns == null ? seen.numFeatures() : columns.length);
+    LabelKind kind = model.labelKind();
+    BlockTransform labeling = labeling(kind, seen.labels());
+    double weightScale = seen.numRows() / seen.labels().weightSum();
+    Shared<FeatureIndex> index = index();
+    EncodedRows rows =
+        EncodedRows.of(
+            Objects.requireNonNull(packed),
+            LoadOptions.of(1, params.getSeed(), kind),
+            block -> {
+              ExampleBlock labeled = labeling.apply(block);
+              ExampleBlock weighted =
+                  weightScale == 1 ? labeled : labeled.scaleWeights(weightScale);
+              return index == null ? weighted : index.get().renumber(weighted);
+            },
+            columns == null ? seen.numFeatures() : columns.length,
+            columns != null);
+    return rows.assign(
+        rows.layout(request, model.parametersPerFeature(), false, spark().defaultParallelism()),
+        new DataProfile(seen.labels(), seen.features()));
   }
 
   /**
@@ -408,38 +376,32 @@ public final class DatasetRows implements AutoCloseable {
     if (validation == null) {
       return null;
     }
-    List<BlockSummary> parts = new ArrayList<>();
-    PackedRows rows = validation.read(parts);
-    parts.removeIf(part -> part.labels.numRows() == 0);
-    ValidationColumn.requireRows(params, parts.size());
-    LabelKind kind = model.labelKind();
-    for (BlockSummary part : parts) {
-      VectorRows.requireSize(statistics().numFeatures(), part.numFeatures);
-      requireLabels(kind, part.labels);
-      require(
-          !(model instanceof Softmax softmax) || part.classWeights.length <= softmax.numClasses(),
-          "validationIndicatorCol: expected only classes that the training rows have, got the label %d",
-          part.classWeights.length - 1);
-    }
-    String labelCol = ((PredictorParams) params).getLabelCol();
-    Shared<FeatureIndex> index =
-        columns == null ? null : new Shared<>(spark(), new FeatureIndex(columns), columns.length);
+    PackedRows rows = validation.read();
+    RowSummary seen = rows.summary();
+    FeatureStatistics labels = seen.profile().labels();
+    ValidationColumn.requireRows(params, labels.numRows());
+    VectorRows.requireSize(statistics().numFeatures(), seen.numFeatures());
+    BlockTransform labeling = labeling(model.labelKind(), labels);
+    require(
+        !(model instanceof Softmax softmax) || seen.classWeights().length <= softmax.numClasses(),
+        "validationIndicatorCol: expected only classes that the training rows have, got the label %d",
+        seen.classWeights().length - 1);
+    Shared<FeatureIndex> index = index();
     return rows.blocks()
-        .filter(block -> block.numRows() > 0)
-        .map(block -> kind == LabelKind.BINARY ? withSigns(block, labelCol) : block)
+        .map(labeling::apply)
         .map(block -> index == null ? block : index.get().restrict(block));
   }
 
-  /** Leaves out features that never occur. */
-  private BlockTransform renumbering() {
-    if (columns == null) {
-      return block -> block;
-    }
-    Shared<FeatureIndex> index = new Shared<>(spark(), new FeatureIndex(columns), columns.length);
-    return block -> index.get().renumber(block);
+  /** Returns the positions of the features that occur, or null if none is left out. */
+  private @Nullable Shared<FeatureIndex> index() {
+    return columns == null
+        ? null
+        : new Shared<>(spark(), new FeatureIndex(columns), columns.length);
   }
 
-  private void requireLabels(LabelKind kind, FeatureStatistics seen) {
+  /** Checks the range of the labels, and returns the transform to those of a model. */
+  private BlockTransform labeling(LabelKind kind, FeatureStatistics seen) {
+    String labelCol = ((PredictorParams) params).getLabelCol();
     LabelReader labels =
         new LabelReader(
             new LabelRule(kind, kind == LabelKind.BINARY ? Map.of(0.0, -1.0, 1.0, 1.0) : Map.of()));
@@ -447,21 +409,11 @@ public final class DatasetRows implements AutoCloseable {
       require(
           !Double.isNaN(labels.read(label)),
           "column %s: %s, got %s",
-          ((PredictorParams) params).getLabelCol(),
+          labelCol,
           labels.expected(label),
           label);
     }
-  }
-
-  private BlockTransform preparation(LabelKind kind, DatasetStatistics seen) {
-    String labelCol = ((PredictorParams) params).getLabelCol();
-    requireLabels(kind, seen.labels());
-    double weightScale = seen.numRows() / seen.labels().weightSum();
-    BlockTransform renumbering = renumbering();
-    return block -> {
-      ExampleBlock labeled = kind == LabelKind.BINARY ? withSigns(block, labelCol) : block;
-      return renumbering.apply(weightScale == 1 ? labeled : labeled.scaleWeights(weightScale));
-    };
+    return block -> kind == LabelKind.BINARY ? withSigns(block, labelCol) : block;
   }
 
   private SparkContext spark() {

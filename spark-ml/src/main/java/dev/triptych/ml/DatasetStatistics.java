@@ -2,15 +2,11 @@ package dev.triptych.ml;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
-import java.io.Serializable;
 import java.util.Arrays;
-import java.util.Iterator;
-import java.util.List;
 import org.apache.spark.ml.util.DatasetUtils$;
 import org.apache.spark.ml.util.MetadataUtils$;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.types.StructField;
-import org.jspecify.annotations.Nullable;
 import scala.Option;
 import scala.Predef;
 
@@ -93,58 +89,5 @@ public record DatasetStatistics(
       factors[j] = deviation == 0 ? 0 : standardization ? 1 / deviation : 1;
     }
     return factors;
-  }
-
-  /** What is known of one partition without an array as long as there are features. */
-  static final class BlockSummary implements Serializable {
-    private static final int FEW_FEATURES = 512;
-    private static final int MAX_COLLECTED_FEATURES = 1 << 17;
-
-    int numFeatures;
-    long numStored;
-    boolean hasOnlyOnes = true;
-    final FeatureStatistics labels = new FeatureStatistics(1);
-    // Null where there are many.
-    private @Nullable FeatureStatistics features;
-    double[] classWeights = new double[0];
-
-    BlockSummary(Iterator<ExampleBlock> blocks, boolean haveClasses, int numPartitions) {
-      int maxFeatures = Math.min(FEW_FEATURES, MAX_COLLECTED_FEATURES / numPartitions);
-      blocks.forEachRemaining(block -> add(block, haveClasses, maxFeatures));
-    }
-
-    private void add(ExampleBlock block, boolean haveClasses, int maxFeatures) {
-      if (block.numRows() == 0) {
-        return;
-      }
-      numFeatures = block.numFeatures();
-      numStored += block.numStored();
-      hasOnlyOnes &= block.hasImplicitOnes() && !block.hasWeights();
-      if (numFeatures <= maxFeatures) {
-        features = features == null ? new FeatureStatistics(numFeatures) : features;
-        features.add(block);
-      }
-      labels.addLabels(block);
-      if (haveClasses) {
-        for (int r = 0; r < block.numRows(); r++) {
-          int label = (int) block.label(r);
-          if (label >= classWeights.length) {
-            classWeights = Arrays.copyOf(classWeights, label + 1);
-          }
-          classWeights[label] += block.weight(r);
-        }
-      }
-    }
-
-    /** The statistics of all features, as far as the summaries have them. */
-    static @Nullable FeatureStatistics featuresOf(List<BlockSummary> parts) {
-      FeatureStatistics sum = null;
-      for (BlockSummary part : parts) {
-        if (part.labels.numRows() > 0 && part.features != null) {
-          sum = sum == null ? part.features : sum.merge(part.features);
-        }
-      }
-      return sum;
-    }
   }
 }

@@ -3,7 +3,7 @@ package dev.triptych.ml;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Request;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
 import java.util.Arrays;
 import java.util.List;
@@ -29,7 +29,7 @@ public interface LearnerBatch extends AutoCloseable {
   long[] keys(long[] required);
 
   /** Returns the batch's rows and these ones, whose columns are the {@link #keys}. */
-  SummarizedData assign(Request request, Model model, ExampleBlock replayed);
+  TrainingData assign(Request request, Model model, ExampleBlock replayed);
 
   /** Returns an RDD of one block, which is broadcast rather than sent with every task. */
   static JavaRDD<ExampleBlock> distributed(ExampleBlock block, SparkContext spark) {
@@ -67,7 +67,7 @@ public interface LearnerBatch extends AutoCloseable {
       }
 
       @Override
-      public SummarizedData assign(Request request, Model model, ExampleBlock replayed) {
+      public TrainingData assign(Request request, Model model, ExampleBlock replayed) {
         if (replayed.numRows() > 0) {
           rows.add(replayed);
         }

@@ -31,7 +31,6 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.cluster.Timeouts;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.sync.ModelParallelTrainer;
@@ -86,10 +85,8 @@ public record ModeTraining(
         sharded != null
             ? Sharding.of(asked)
             : objective.prior() == null ? asked : IncrementalPlan.ofBatch(asked);
-    SummarizedData input = problem.rows().apply(request);
-    TrainingData data = input.data();
-    try (TrainingSession session =
-        problem.session(input, params.getSeed()).withFeatures(features)) {
+    TrainingData data = problem.rows().apply(request);
+    try (TrainingSession session = problem.session(data, params.getSeed()).withFeatures(features)) {
       Settings settings = settings();
       if (params.isModelParallel()) {
         ModelParallelTrainer.check(objective.model());

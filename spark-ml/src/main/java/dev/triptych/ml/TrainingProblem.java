@@ -9,7 +9,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.checkpoint.Checkpoints;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent")
 public record TrainingProblem(
     Objective objective,
-    Function<Request, SummarizedData> rows,
+    Function<Request, TrainingData> rows,
     double @Nullable [] factors,
     Supplier<@Nullable JavaRDD<ExampleBlock>> validation,
     Generalization generalization,
@@ -51,7 +51,7 @@ public record TrainingProblem(
   }
 
   /** Returns a session for the assigned {@link #rows}. */
-  public TrainingSession session(SummarizedData input, long seed) {
+  public TrainingSession session(TrainingData input, long seed) {
     return new TrainingSession(objective, input, factors, seed)
         .withValidation(validation.get())
         .withTrainedStart(isContinued)

@@ -14,7 +14,6 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.LbfgsPlan;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.cluster.WatchedJob;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import java.io.Serializable;
 import java.time.Duration;
@@ -57,7 +56,7 @@ record TrainingPlan(
             ? settings.planned()
             : LbfgsPlan.of(
                 objective,
-                SummarizedData.of(data, "").summary(),
+                data.asGiven("").summary(),
                 settings.localPasses(),
                 run.batchSize(),
                 run.epochs());

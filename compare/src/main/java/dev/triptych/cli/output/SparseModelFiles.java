@@ -4,7 +4,7 @@ import dev.triptych.async.train.ServedWeights;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
-import dev.triptych.spark.data.LoadedInput;
+import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.table.ServingPipeline;
 import java.io.IOException;
@@ -37,13 +37,13 @@ public final class SparseModelFiles {
 
   /** Saves weights that are on parameter servers, without passing them through the driver. */
   public static void save(
-      Model model, LoadedInput input, ServedWeights weights, Location out, String run)
+      Model model, LoadedProblem.Input input, ServedWeights weights, Location out, String run)
       throws IOException {
     write(model, input, weights::read, out, run);
   }
 
   public static void save(
-      Model model, LoadedInput input, SparseWeights weights, Location out, String run)
+      Model model, LoadedProblem.Input input, SparseWeights weights, Location out, String run)
       throws IOException {
     Shared<SparseWeights> shared =
         new Shared<>(SparkSession.active().sparkContext(), weights, weights.indices().length);
@@ -51,7 +51,8 @@ public final class SparseModelFiles {
   }
 
   private static void write(
-      Model model, LoadedInput input, Source weights, Location out, String run) throws IOException {
+      Model model, LoadedProblem.Input input, Source weights, Location out, String run)
+      throws IOException {
     Model one = model.withNumFeatures(1);
     PredictionModel<?, ?> tiny =
         ModelFiles.mllib(new FittedModel(one, new double[one.numParameters()]));

@@ -73,6 +73,13 @@ public final class FeatureHistogram implements Serializable {
     return new FeatureHistogram(Arrays.copyOf(sorted, size), Arrays.copyOf(counts, size));
   }
 
+  /** Returns the features of two ascending sets, ascending. */
+  public static int[] union(int[] a, int[] b) {
+    return new FeatureHistogram(a, new long[a.length])
+        .merge(new FeatureHistogram(b, new long[b.length]))
+        .features;
+  }
+
   /** Returns the histogram of the rows of both. */
   public FeatureHistogram merge(FeatureHistogram other) {
     int[] union = new int[features.length + other.features.length];
@@ -85,6 +92,15 @@ public final class FeatureHistogram implements Serializable {
       sums[size] = (mine <= theirs ? counts[a++] : 0) + (theirs <= mine ? other.counts[b++] : 0);
     }
     return new FeatureHistogram(Arrays.copyOf(union, size), Arrays.copyOf(sums, size));
+  }
+
+  /** Returns the counts by feature, including those that do not occur. */
+  public long[] countsOfAll(int numFeatures) {
+    long[] all = new long[numFeatures];
+    for (int k = 0; k < features.length; k++) {
+      all[features[k]] = counts[k];
+    }
+    return all;
   }
 
   /** Returns the features in ascending order; not a copy. */

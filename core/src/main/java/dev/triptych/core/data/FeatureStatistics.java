@@ -292,6 +292,13 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
     return copy;
   }
 
+  /** Returns a copy of the features from..to. */
+  public FeatureStatistics slice(int from, int to) {
+    FeatureStatistics part = new FeatureStatistics(to - from);
+    copyTo(part, from, to, j -> j - from);
+    return part;
+  }
+
   /** Copies the rows' totals and a range of the features, except those with a negative position. */
   public void copyTo(FeatureStatistics copy, int from, int to, IntUnaryOperator position) {
     copy.numRows = numRows;

@@ -29,6 +29,16 @@ public final class LabelSums implements Serializable {
     this.kind = kind;
   }
 
+  public static LabelSums of(Iterable<ExampleBlock> blocks, LabelKind kind) {
+    LabelSums sums = new LabelSums(kind);
+    blocks.forEach(sums::add);
+    return sums;
+  }
+
+  public LabelKind kind() {
+    return kind;
+  }
+
   /** Adds the labels of a block, and returns these sums. */
   public LabelSums add(ExampleBlock block) {
     moments.addLabels(block);

@@ -91,6 +91,21 @@ public record Layout(
     return replicas == null ? workers.value() : replicas.count().value();
   }
 
+  /** Returns true if a measured link between the executors can change this layout. */
+  public boolean dependsOnNetwork() {
+    return replicas != null && replicas.dependOnNetwork();
+  }
+
+  /** Returns true if the size of the messages depends on the features that occur. */
+  public boolean sendsTouchedOnly() {
+    return replicas != null && replicas.costs().sendsTouchedOnly();
+  }
+
+  /** Returns false if a few replicas leave some executors to other fits. */
+  public boolean usesEveryExecutor() {
+    return replicas == null || replicas.areOnEveryExecutor();
+  }
+
   /** Describes data that was assigned to workers before planning. */
   public static Layout given(int numWorkers, boolean isInPlace, String reason) {
     return new Layout(new Choice<>(numWorkers, reason), new Choice<>(isInPlace, reason));

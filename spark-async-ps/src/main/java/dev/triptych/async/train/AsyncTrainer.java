@@ -18,7 +18,6 @@ import dev.triptych.core.virtual.Costs;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.cluster.TaskSlots;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import java.util.List;
@@ -118,7 +117,7 @@ public final class AsyncTrainer implements Trainer<AsyncSettings> {
       return settings;
     }
     Steps steps = settings.run().steps();
-    SummarizedData rows = SummarizedData.of(data, "");
+    TrainingData rows = data.asGiven("");
     boolean isSparse =
         Messages.obstacleToSparse(objective.model(), rows.summary(), steps) == null
             && Messages.areSparse(

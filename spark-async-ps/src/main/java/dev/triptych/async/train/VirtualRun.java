@@ -67,8 +67,7 @@ final class VirtualRun extends ShardedRun {
             (shard, request, what) -> shards.askAtOnce(shard, request), partition, order);
     int numWorkers = run.numWorkers();
     if (isSparse) {
-      for (CompactBlock compact :
-          (data.isStreamed() ? data.gathered(numWorkers) : data).compact().collect()) {
+      for (CompactBlock compact : data.collectCompact()) {
         workers.add(new Worker(workers.size(), numWorkers, 0, compact.rows(), compact));
       }
     } else {

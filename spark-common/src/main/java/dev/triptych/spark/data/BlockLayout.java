@@ -38,11 +38,7 @@ record BlockLayout(Kind kind, int[][] groups, long[] rowsPerPartition, int aggre
             .toArray();
   }
 
-  BlockLayout withRowsTimes(int factor) {
-    return new BlockLayout(
-        kind,
-        groups,
-        Arrays.stream(rowsPerPartition).map(rows -> factor * rows).toArray(),
-        aggregationDepth);
+  BlockLayout withRows(long[] rows) {
+    return new BlockLayout(kind, groups, rows, aggregationDepth);
   }
 }

@@ -3,15 +3,14 @@ package dev.triptych.spark.data;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.table.ClassLabels;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
-import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +30,8 @@ public record ClassWeights(Map<Double, Double> given) {
   public static void requireClasses(LabelKind kind) {
     require(
         kind == LabelKind.BINARY || kind == LabelKind.CLASS,
-        "--class-weights: the labels of this problem are numbers, it has no classes");
+        "%s: the labels of this problem are numbers, it has no classes",
+        Setting.CLASS_WEIGHTS);
   }
 
   /**
@@ -54,7 +54,8 @@ public record ClassWeights(Map<Double, Double> given) {
         label = classes.indexOf(pair[0]);
         require(
             label >= 0,
-            "--class-weights: no example has the label %s; expected one of %s",
+            "%s: no example has the label %s; expected one of %s",
+            Setting.CLASS_WEIGHTS,
             pair[0],
             InputNotes.list(classes.names()));
       }
@@ -63,14 +64,17 @@ public record ClassWeights(Map<Double, Double> given) {
           kind == LabelKind.BINARY
               ? label == 0 || Math.abs(label) == 1
               : label >= 0 && label == Math.rint(label);
-      if (!isClass || !(weight > 0 && weight <= Double.MAX_VALUE)) {
-        throw new InvalidInputException(
-            "--class-weights: expected balanced, or classes with weights above 0 such as 0=1,1=5; got \"%s\""
-                .formatted(part));
-      }
+      require(
+          isClass && weight > 0 && weight <= Double.MAX_VALUE,
+          "%s: expected balanced, or classes with weights above 0 such as 0=1,1=5; got \"%s\"",
+          Setting.CLASS_WEIGHTS,
+          part);
       double own = kind == LabelKind.BINARY && label == 0 ? -1 : label;
       require(
-          weights.put(own, weight) == null, "--class-weights: class %s is named twice", pair[0]);
+          weights.put(own, weight) == null,
+          "%s: class %s is named twice",
+          Setting.CLASS_WEIGHTS,
+          pair[0]);
     }
     return new ClassWeights(weights);
   }
@@ -84,37 +88,20 @@ public record ClassWeights(Map<Double, Double> given) {
   }
 
   /**
-   * The same examples, persisted, each weight times that of its class, and scaled to a mean of 1;
-   * the ones before are let go. The test set stays as it is.
+   * Returns the transform that multiplies each weight by that of its class, so that these rows have
+   * a mean weight of 1; a Spark job.
    *
    * @throws InvalidInputException if a class that is named does not occur
    */
-  public TrainingData weigh(TrainingData data) {
-    return weigh(data, factors(data));
-  }
-
-  /** Weighs the training rows and the validation rows of an input alike. */
-  public LoadedInput weigh(LoadedInput input) {
-    Map<Double, Double> factors = factors(input.data());
-    JavaRDD<ExampleBlock> validation = input.validation();
-    ExampleBlock sample = input.sample();
-    return new LoadedInput(
-        input.summarized().with(weigh(input.data(), factors)),
-        input.schema(),
-        input.scaling(),
-        input.ratings(),
-        validation == null ? null : validation.map(block -> weigh(block, factors)),
-        sample == null ? null : weigh(sample, factors));
-  }
-
-  private Map<Double, Double> factors(TrainingData data) {
+  public BlockTransform weighing(TrainingData data) {
     Map<Double, Double> sums =
         data.blocks().map(ClassWeights::weightByLabel).treeReduce(ClassWeights::merge);
     for (double label : given.keySet()) {
-      if (!sums.containsKey(label)) {
-        throw new InvalidInputException(
-            String.format(Locale.ROOT, "--class-weights: no example has the label %.0f", label));
-      }
+      require(
+          sums.containsKey(label),
+          "%s: no example has the label %.0f",
+          Setting.CLASS_WEIGHTS,
+          label);
     }
     HashMap<Double, Double> factors = new HashMap<>();
     double total = 0;
@@ -127,20 +114,11 @@ public record ClassWeights(Map<Double, Double> given) {
     double scale = data.numRows() / total;
     factors.replaceAll((label, factor) -> factor * scale);
 
-    return factors;
-  }
-
-  private static TrainingData weigh(TrainingData data, Map<Double, Double> factors) {
-    TrainingData result = data.copy(block -> weigh(block, factors));
-    data.blocks().unpersist(false);
-    JavaRDD<ExampleBlock> test = data.test();
-    return test == null ? result : result.withTest(test);
-  }
-
-  private static ExampleBlock weigh(ExampleBlock block, Map<Double, Double> factors) {
-    double[] weights = new double[block.numRows()];
-    Arrays.setAll(weights, r -> block.weight(r) * factors.getOrDefault(block.label(r), 1.0));
-    return block.withWeights(weights);
+    return block -> {
+      double[] weights = new double[block.numRows()];
+      Arrays.setAll(weights, r -> block.weight(r) * factors.getOrDefault(block.label(r), 1.0));
+      return block.withWeights(weights);
+    };
   }
 
   private static HashMap<Double, Double> weightByLabel(ExampleBlock block) {

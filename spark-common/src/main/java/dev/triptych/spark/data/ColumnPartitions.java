@@ -57,7 +57,7 @@ public final class ColumnPartitions implements AutoCloseable {
     long begin = System.nanoTime();
     int numWorkers = data.numWorkers();
     int numFeatures = data.numFeatures();
-    BlockLayout rows = WorkerBlocks.of(data.blocks(), data.rowsPerWorker()).layout;
+    BlockLayout rows = data.rows.layout;
     rowsPerBlock = IntStream.range(0, numWorkers).mapToObj(rows::rowsOf).toArray(long[][]::new);
     int numBlocks = rowsPerBlock[0].length;
     long[] rowsPerPartition = new long[numWorkers * numBlocks];
@@ -88,9 +88,8 @@ public final class ColumnPartitions implements AutoCloseable {
                 layout,
                 List.of())
             .copy(Double.BYTES * (data.numStored() + numWorkers * data.numRows()));
-    JavaRDD<Integer> widths = blocks.toJavaRDD().map(ExampleBlock::numFeatures);
-    maxFeatures =
-        Caching.fill(features.rdd(), () -> Caching.fill(blocks, () -> widths.reduce(Math::max)));
+    JavaRDD<Integer> widths = blocks.byWorker.map(ExampleBlock::numFeatures);
+    maxFeatures = Caching.orRelease(this::close, () -> widths.reduce(Math::max));
     seconds = (double) (System.nanoTime() - begin) / 1e9;
   }
 
@@ -190,7 +189,7 @@ public final class ColumnPartitions implements AutoCloseable {
 
   @Override
   public void close() {
-    blocks.unpersist(false);
+    blocks.release();
     features.unpersist(false);
   }
 }

@@ -7,7 +7,6 @@ import dev.triptych.core.family.words.Sentences;
 import dev.triptych.core.family.words.SkipGram;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.plan.Layout;
-import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
@@ -19,7 +18,6 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -57,9 +55,7 @@ public final class Corpus implements AutoCloseable {
       this.numbers = JavaSparkContext.fromSparkContext(spark).broadcast(vocabulary.numbers());
       this.rows =
           PackedRows.read(
-              Input.identifiedByLabels(encode(chunks)).blocks(),
-              all -> InputIndex.scan(all, false, IteratorUtils::size, count -> {}),
-              TreeReduction.DEFAULT_DEPTH);
+              Input.identifiedByLabels(encode(chunks)).blocks(), null, TreeReduction.DEFAULT_DEPTH);
     } finally {
       chunks.unpersist(false);
     }
@@ -108,35 +104,22 @@ public final class Corpus implements AutoCloseable {
   }
 
   /** Assigns the sentences to the replicas that the planner chooses. */
-  public SummarizedData assign(Request request, SkipGram model, long seed) {
+  public TrainingData assign(Request request, SkipGram model, long seed) {
     Resources resources = resources();
-    Layout.Input input =
-        new Layout.Input(
-            rows.index.rowsPerPartition(),
+    EncodedRows encoded =
+        EncodedRows.of(
+            rows,
+            LoadOptions.of(1, seed, LabelKind.REAL),
+            Corpus::withoutLabels,
             TokenRows.MAX_LENGTH,
-            numTokens(),
-            1,
-            false,
-            rows.numBytes(),
-            TouchedFeatures.UNKNOWN);
+            false);
+    Layout.Input input = encoded.input(1, false);
     Replicas replicas =
         LinkProbe.plan(
             spark, resources, cluster -> new Sentences(model).replicas(request, input, cluster));
-    Layout layout = rows.withCache(Layout.of(Objects.requireNonNull(replicas)), input, resources);
-    LoadOptions options = LoadOptions.of(layout.workers().value(), seed, LabelKind.REAL);
-    PackedRows.Assignment assignment =
-        rows.assign(layout, options, Corpus::withoutLabels, TokenRows.MAX_LENGTH, false, false);
-    return SummarizedData.of(
-        TrainingData.of(
-            assignment.blocks().toJavaRDD(),
-            TokenRows.MAX_LENGTH,
-            assignment.blocks().layout.rowsPerWorker(),
-            numTokens(),
-            1),
-        layout,
-        new DataProfile(0),
-        null,
-        assignment.uncachedBytes());
+    Layout layout =
+        encoded.withCache(Layout.of(Objects.requireNonNull(replicas)), input, resources);
+    return encoded.assign(layout, 1, new DataProfile(0));
   }
 
   @Override

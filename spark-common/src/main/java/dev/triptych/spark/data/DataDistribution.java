@@ -1,6 +1,9 @@
 package dev.triptych.spark.data;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 
 /**
  * How examples are dealt to the workers.
@@ -28,10 +31,11 @@ public record DataDistribution(Kind kind, double alpha) {
   private static final String DIRICHLET = "dirichlet:";
 
   public DataDistribution {
-    if (kind == Kind.DIRICHLET ? !(alpha > 0 && alpha <= 1e6) : alpha != 0) {
-      throw new InvalidInputException(
-          "--partition dirichlet:ALPHA: expected a number above 0 and at most 1e6, got " + alpha);
-    }
+    require(
+        kind == Kind.DIRICHLET ? alpha > 0 && alpha <= 1e6 : alpha == 0,
+        "%s dirichlet:ALPHA: expected a number above 0 and at most 1e6, got %s",
+        Setting.PARTITION,
+        alpha);
   }
 
   /**
@@ -69,10 +73,10 @@ public record DataDistribution(Kind kind, double alpha) {
       try {
         return dirichlet(Double.parseDouble(text.substring(DIRICHLET.length())));
       } catch (NumberFormatException e) {
-        // EpochReply below.
+        // Reported below.
       }
     }
-    throw new InvalidInputException(
-        "--partition: expected iid, by-label or dirichlet:ALPHA, got \"" + text + "\"");
+    throw InvalidInputException.of(
+        null, "%s: expected iid, by-label or dirichlet:ALPHA, got \"%s\"", Setting.PARTITION, text);
   }
 }

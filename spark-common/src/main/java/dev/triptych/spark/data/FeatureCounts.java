@@ -5,7 +5,6 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureIndex;
-import dev.triptych.spark.rdd.GroupedRdd;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,10 +14,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
-import org.apache.spark.Partition;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.storage.StorageLevel;
 import scala.Tuple2;
 
 /**
@@ -41,62 +38,26 @@ final class FeatureCounts implements Serializable {
     this.counts = counts;
   }
 
-  /**
-   * Returns a view of the blocks over the features that their worker stores. Only these features
-   * and their frequencies are cached, on first use.
-   */
-  static JavaRDD<CompactBlock> compact(
-      JavaRDD<ExampleBlock> blocks, int numFeatures, long[] rowsPerWorker) {
-    long numRows = Arrays.stream(rowsPerWorker).sum();
+  /** Returns one block without rows per partition, with its features and their frequencies. */
+  static JavaRDD<CompactBlock> columns(
+      JavaRDD<ExampleBlock> blocks, int numFeatures, long numRows) {
     EvenRanges ranges = new EvenRanges(numFeatures, blocks.getNumPartitions());
     JavaRDD<FeatureCounts> counts =
         blocks.mapPartitionsWithIndex(
             (worker, mine) -> cut(worker, FeatureHistogram.of(mine, numFeatures), ranges), true);
     JavaRDD<FeatureCounts> sums = sent(counts, ranges.count()).mapPartitions(FeatureCounts::sums);
-    JavaRDD<CompactBlock> columns =
-        sent(sums, ranges.count())
-            .mapPartitions(pieces -> List.of(columns(pieces, numRows, numFeatures)).iterator())
-            .setName("feature frequencies");
-    return new CompactView(blocks.zipPartitions(columns, FeatureCounts::renumbered), columns)
-        .toJavaRDD();
+    return sent(sums, ranges.count())
+        .mapPartitions(pieces -> List.of(columns(pieces, numRows, numFeatures)).iterator())
+        .setName("feature frequencies");
   }
 
-  /** Returns one block per partition with the partition's features and frequencies. */
-  static JavaRDD<CompactBlock> columnsOf(JavaRDD<CompactBlock> compact) {
-    return compact.rdd() instanceof CompactView view ? view.cachedColumns() : compact;
-  }
-
-  private static Iterator<CompactBlock> renumbered(
+  /** Restricts the blocks of a partition to its {@link #columns}. */
+  static Iterator<CompactBlock> renumbered(
       Iterator<ExampleBlock> blocks, Iterator<CompactBlock> columns) {
     CompactBlock empty = IteratorUtils.toList(columns).get(0);
     FeatureIndex index = new FeatureIndex(empty.features());
     return IteratorUtils.transformedIterator(
         blocks, block -> empty.withRows(index.renumber(block)));
-  }
-
-  private static final class CompactView extends GroupedRdd<CompactBlock, CompactBlock> {
-    private static final long serialVersionUID = 1L;
-    final transient JavaRDD<CompactBlock> columns;
-
-    CompactView(JavaRDD<CompactBlock> blocks, JavaRDD<CompactBlock> columns) {
-      super(
-          blocks,
-          consecutive(blocks.getNumPartitions(), 1),
-          GroupedRdd::inSequence,
-          List.of(columns.rdd()));
-      this.columns = columns;
-    }
-
-    /** Most views are never read, and must not stay registered with Spark as caches. */
-    JavaRDD<CompactBlock> cachedColumns() {
-      return columns.persist(StorageLevel.MEMORY_AND_DISK());
-    }
-
-    @Override
-    public Partition[] getPartitions() {
-      JavaRDD<CompactBlock> unused = cachedColumns();
-      return super.getPartitions();
-    }
   }
 
   private static JavaRDD<FeatureCounts> sent(JavaRDD<FeatureCounts> counts, int numWorkers) {
@@ -129,8 +90,7 @@ final class FeatureCounts implements Serializable {
 
   /** Adds up the pieces of one range, and answers each with the sums of its own features. */
   private static Iterator<FeatureCounts> sums(Iterator<FeatureCounts> pieces) {
-    List<FeatureCounts> all = new ArrayList<>();
-    pieces.forEachRemaining(all::add);
+    List<FeatureCounts> all = IteratorUtils.toList(pieces);
     int[] union = CompactBlock.distinct(joined(all));
     FeatureIndex index = new FeatureIndex(union);
     long[] sums = new long[union.length];
@@ -150,18 +110,13 @@ final class FeatureCounts implements Serializable {
   }
 
   private static CompactBlock columns(Iterator<FeatureCounts> sums, long numRows, int numFeatures) {
-    List<FeatureCounts> pieces = new ArrayList<>();
-    sums.forEachRemaining(pieces::add);
+    List<FeatureCounts> pieces = IteratorUtils.toList(sums);
     pieces.sort(Comparator.comparingInt(piece -> piece.from));
     long[] counts = pieces.stream().flatMapToLong(piece -> Arrays.stream(piece.counts)).toArray();
     int[] features = joined(pieces);
     if (features.length >= Math.max(MANY_FEATURES, numFeatures / 4)) {
       // Keeping all features costs less than renumbering every block in every epoch.
-      long[] all = new long[numFeatures];
-      for (int k = 0; k < features.length; k++) {
-        all[features[k]] = counts[k];
-      }
-      counts = all;
+      counts = new FeatureHistogram(features, counts).countsOfAll(numFeatures);
       features = IntStream.range(0, numFeatures).toArray();
     }
     return CompactBlock.of(ExampleBlock.empty(0), features, new FeatureFrequency(numRows, counts));

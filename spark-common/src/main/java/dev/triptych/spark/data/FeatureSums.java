@@ -3,9 +3,12 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import dev.triptych.spark.cluster.TreeReduction;
+import java.util.Arrays;
 import java.util.Iterator;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -25,26 +28,23 @@ final class FeatureSums {
   static FeatureStatistics statistics(WorkerBlocks data, int numFeatures, boolean countsOnes) {
     checkHeap(data, numFeatures);
     long bytesEach = STATISTICS_BYTES * numFeatures;
-    int depth = data.layout.aggregationDepth();
-    JavaRDD<FeatureStatistics> parts =
-        data.summaries(
-            rows -> statistics(rows.iterator(), numFeatures, countsOnes),
-            FeatureStatistics::merge,
-            bytesEach);
+    Function<WorkerRows, FeatureStatistics> ofWorker =
+        rows -> statistics(rows.iterator(), numFeatures, countsOnes);
     if (!RangeReduction.isNeeded(data.context(), bytesEach)) {
-      return TreeReduction.reduce(parts, FeatureStatistics::merge, bytesEach, depth);
+      return data.summarizeWorkers(ofWorker, FeatureStatistics::merge, bytesEach);
     }
+    JavaRDD<FeatureStatistics> parts =
+        data.summaries(ofWorker, FeatureStatistics::merge, bytesEach);
     int[] bounds =
         RangeReduction.bounds(data.context(), numFeatures, parts.getNumPartitions() * bytesEach);
-    FeatureStatistics total = new FeatureStatistics(numFeatures);
-    RangeReduction.forEach(
+    return RangeReduction.reduce(
         parts,
         bounds,
-        (own, range) -> slice(own, bounds[range], bounds[range + 1]),
+        (own, range) -> own.slice(bounds[range], bounds[range + 1]),
         FeatureStatistics::merge,
-        TreeReduction.fanIn(parts, bytesEach, depth), // Checkpoints depend on the rounding.
-        (part, first) -> part.copyTo(total, 0, part.numFeatures(), k -> first + k));
-    return total;
+        // Checkpoints depend on the rounding.
+        TreeReduction.fanIn(parts, bytesEach, data.layout.aggregationDepth()),
+        part -> part);
   }
 
   static FeatureStatistics statistics(Iterator<ExampleBlock> blocks, int numFeatures) {
@@ -59,12 +59,6 @@ final class FeatureSums {
     FeatureStatistics statistics = new FeatureStatistics(numFeatures);
     blocks.forEachRemaining(statistics::add);
     return statistics;
-  }
-
-  private static FeatureStatistics slice(FeatureStatistics whole, int from, int to) {
-    FeatureStatistics part = new FeatureStatistics(to - from);
-    whole.copyTo(part, from, to, j -> j - from);
-    return part;
   }
 
   static FeatureHistogram histogram(WorkerBlocks data, int numFeatures, long numStored) {
@@ -87,6 +81,37 @@ final class FeatureSums {
           return features;
         },
         numFeatures / Byte.SIZE);
+  }
+
+  /** Counts the features in samples of the rows. */
+  static TouchedFeatures touched(WorkerBlocks data, int numFeatures) {
+    RoaringBitmap[] samples =
+        data.summarize(
+            blocks -> {
+              RoaringBitmap[] found = new RoaringBitmap[TouchedFeatures.NUM_SAMPLES];
+              Arrays.setAll(found, k -> new RoaringBitmap());
+              blocks.forEachRemaining(block -> sample(block, found));
+              return found;
+            },
+            (found, more) -> {
+              Arrays.setAll(found, k -> RoaringBitmap.or(found[k], more[k]));
+              return found;
+            },
+            numFeatures);
+    return new TouchedFeatures(Arrays.stream(samples).map(RoaringBitmap::getCardinality).toList());
+  }
+
+  /** Draws rows by their content, so that the plan does not depend on the input's partitions. */
+  private static void sample(ExampleBlock block, RoaringBitmap[] samples) {
+    for (int row = 0; row < block.numRows(); row++) {
+      long hash = block.rowHash(row);
+      for (int k = 0; k < samples.length && hash % TouchedFeatures.RATIO == 0; k++) {
+        hash /= TouchedFeatures.RATIO;
+        for (int e = 0; e < block.rowLength(row); e++) {
+          samples[k].add(block.columnAt(row, e));
+        }
+      }
+    }
   }
 
   static void checkHeap(WorkerBlocks data, int numFeatures) {

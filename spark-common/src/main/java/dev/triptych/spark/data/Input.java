@@ -2,13 +2,17 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InternalRows;
 import java.net.URI;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 
@@ -21,6 +25,25 @@ import org.apache.spark.sql.Row;
  * @param hasLines whether a record is a line of its file
  */
 public record Input(String name, JavaRDD<InputBlock> blocks, String labelField, boolean hasLines) {
+  private static final int ROWS_AT_ONCE = 8192;
+
+  /** Makes this many rows from number {@code first} on, in the tasks. */
+  static JavaRDD<ExampleBlock> generated(
+      SparkContext spark, ExampleGenerator generator, long first, long numRows) {
+    int numParts =
+        (int) Math.max(1, Math.min(numRows / ROWS_AT_ONCE, 4L * spark.defaultParallelism()));
+    EvenRanges parts = new EvenRanges(numRows, numParts);
+    return JavaSparkContext.fromSparkContext(spark)
+        .parallelize(IntStream.range(0, numParts).boxed().toList(), numParts)
+        .flatMap(
+            p -> {
+              long end = first + parts.start(p + 1);
+              return LongStream.iterate(
+                      first + parts.start(p), start -> start < end, start -> start + ROWS_AT_ONCE)
+                  .mapToObj(start -> generator.rows(start, Math.min(end, start + ROWS_AT_ONCE)))
+                  .iterator();
+            });
+  }
 
   /** Blocks that were made, not read. */
   public static Input of(JavaRDD<ExampleBlock> blocks) {
@@ -38,7 +61,7 @@ public record Input(String name, JavaRDD<InputBlock> blocks, String labelField, 
 
   /** Splits the rows by their number. Runs a Spark job that checks and counts them. */
   public Holdout.Parts<Input> split(Holdout holdout) {
-    InputIndex index = InputIndex.of(this, blocks, false);
+    InputIndex index = InputIndex.of(this, false);
     Holdout.Rule rule = holdout.rule(index.numRows());
     return new Holdout.Parts<>(part(index, rule, false), part(index, rule, true));
   }

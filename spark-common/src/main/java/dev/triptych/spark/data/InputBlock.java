@@ -4,6 +4,7 @@ import dev.triptych.core.data.ExampleBlock;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.SortedMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,8 @@ final class InputBlock implements Serializable {
     this.checksum = RowChecksum.of(rows, summary.identity);
     summary.numRows = rows.numRows();
     summary.numEntries = rows.numStored();
+    summary.largestLabel =
+        IntStream.range(0, rows.numRows()).mapToDouble(rows::label).max().orElse(0);
     summary.numFeatures = Math.max(summary.numFeatures, rows.numFeatures());
   }
 
@@ -46,6 +49,7 @@ final class InputBlock implements Serializable {
 
     long numRows;
     long numEntries;
+    double largestLabel;
 
     /** Largest feature number named so far, stored or zero. */
     int numFeatures;
@@ -85,6 +89,7 @@ final class InputBlock implements Serializable {
       numRecords += next.numRecords;
       numRows += next.numRows;
       numEntries += next.numEntries;
+      largestLabel = Math.max(largestLabel, next.largestLabel);
       numFeatures = Math.max(numFeatures, next.numFeatures);
       identity = next.identity;
       error = next.error;

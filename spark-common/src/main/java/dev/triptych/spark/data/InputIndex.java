@@ -15,12 +15,12 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Consumer;
-import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function2;
 import org.apache.spark.rdd.DeterministicLevel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the driver knows about the blocks that were read: how many rows, and in which order.
@@ -44,33 +44,32 @@ record InputIndex(
   /**
    * Goes through all blocks once, which is what reads the files.
    *
-   * @param blocks of the input, persisted
    * @param byLabel whether rows will be dealt by label
    * @throws InvalidInputException for the first bad record, or if there are no rows
    */
-  static InputIndex of(Input input, JavaRDD<InputBlock> blocks, boolean byLabel) {
-    InputIndex index =
-        ReadFailure.unwrapped(() -> scan(blocks, byLabel, IteratorUtils::size, count -> {}));
+  static InputIndex of(Input input, boolean byLabel) {
+    InputIndex index = ReadFailure.unwrapped(() -> scan(input.blocks(), byLabel, null));
     requireGood(input, index.ordered);
     return index;
   }
 
-  /** Indexes the blocks without validation, and summarizes each partition in the same job. */
-  static <T> InputIndex scan(
-      JavaRDD<InputBlock> blocks,
-      boolean byLabel,
-      BlockSummarizer<T> summarizer,
-      Consumer<T> summaries) {
+  /**
+   * Indexes the blocks without validation. The same job fills an empty summary, if there is one.
+   */
+  static InputIndex scan(
+      JavaRDD<InputBlock> blocks, boolean byLabel, @Nullable RowSummary summary) {
     // In local mode, shuffle output is always fetched in the same order.
     boolean isOrdered =
         blocks.context().isLocal()
             || blocks.rdd().outputDeterministicLevel().equals(DeterministicLevel.DETERMINATE());
-    List<PartitionScan<T>> scans =
+    // Each task deserializes its own copy of the empty summary.
+    List<PartitionScan> scans =
         PlainCollect.toList(
             blocks.mapPartitions(
-                each ->
-                    List.of(new PartitionScan<>(each, byLabel, isOrdered, summarizer)).iterator()));
-    scans.forEach(scan -> summaries.accept(scan.summary));
+                each -> List.of(new PartitionScan(each, byLabel, isOrdered, summary)).iterator()));
+    if (summary != null) {
+      scans.forEach(scan -> summary.merge(Objects.requireNonNull(scan.summary)));
+    }
     List<Summary> ordered =
         scans.stream()
             .flatMap(scan -> scan.splits.stream())

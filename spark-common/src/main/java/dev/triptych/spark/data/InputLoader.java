@@ -3,11 +3,10 @@ package dev.triptych.spark.data;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.plan.DataSummary;
-import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.Holdout;
@@ -16,7 +15,6 @@ import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.read.RowLimit;
-import dev.triptych.spark.read.SessionSettings;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.ColumnOptions;
 import dev.triptych.spark.table.InputSchema;
@@ -29,20 +27,18 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Loads files or a table of any supported format: reads, encodes, and distributes to the workers.
- * All methods throw {@link InvalidInputException} for input that cannot be used.
+ * Parses files, a table or generated rows of any supported format. All methods throw {@link
+ * InvalidInputException} for input that cannot be used.
  *
  * @param holdout splits a test set off the training input, or null
  * @param notes receives what was understood
+ * @param limit may replace the input by a sample
  */
 public record InputLoader(
     SparkSession spark,
@@ -51,43 +47,13 @@ public record InputLoader(
     ColumnOptions columns,
     @Nullable Holdout holdout,
     InputNotes notes,
-    LoadPlan plan) {
-  private static final Logger LOG = LoggerFactory.getLogger(InputLoader.class);
-
-  /** Loads with everything detected, and logs what was understood. */
-  static LoadedInput withDefaults(
-      SparkSession spark, LoadOptions options, Function<InputLoader, LoadedInput> load) {
-    InputNotes notes = new InputNotes();
-    LoadedInput loaded =
-        SessionSettings.during(
-            spark,
-            () ->
-                load.apply(
-                    new InputLoader(
-                        spark,
-                        options,
-                        ReadOptions.DETECT,
-                        // Its callers get no schema, with which they could encode other rows.
-                        ColumnOptions.ofNumbers(options.labelColumn()).withLabelsAsIndices(true),
-                        null,
-                        notes,
-                        LoadPlan.COMPLETE)));
-    notes.lines().forEach(LOG::info);
-    notes.warnings().forEach(warning -> LOG.warn(UrlPasswords.hidden(warning)));
-    return loaded;
+    RowLimit limit) {
+  public InputLoader with(LoadOptions newOptions, InputNotes newNotes) {
+    return new InputLoader(spark, newOptions, reading, columns, holdout, newNotes, limit);
   }
 
-  public InputLoader withOptions(LoadOptions newOptions) {
-    return new InputLoader(spark, newOptions, reading, columns, holdout, notes, plan);
-  }
-
-  /** Loads a training set, and a test set that is encoded and scaled in the same way. */
-  public LoadedInput load(DataSource source, @Nullable DataSource test) {
-    return load(source, test, null);
-  }
-
-  /** The same with a validation set. */
-  public LoadedInput load(
+  /** Reads a training set, and any test and validation sets, which are encoded in the same way. */
+  public ParsedInput read(
       DataSource source, @Nullable DataSource test, @Nullable DataSource validation) {
     return ReadFailure.unwrapped(
         () -> {
@@ -101,77 +67,54 @@ public record InputLoader(
             return withTestSets(fit(libsvm), testing, validating);
           }
           RawTable table =
-              plan.limit()
-                  .apply(training.table(columns.expectedNames(), null, notes), notes.ofSample());
-          Function<RawTable, LoadedInput> load = raw -> withTestSets(fit(raw), testing, validating);
-          return holdout == null ? load.apply(table) : Holdout.withSnapshot(table, load);
+              limit.apply(training.table(columns.expectedNames(), null, notes), notes.ofSample());
+          Function<RawTable, ParsedInput> read = raw -> withTestSets(fit(raw), testing, validating);
+          return holdout == null ? read.apply(table) : Holdout.withSnapshot(table, read);
         });
   }
 
-  private LoadedInput withTestSets(
+  private ParsedInput withTestSets(
       Fitted fitted, @Nullable OpenSource testing, @Nullable OpenSource validating) {
-    return fitted
-        .withTest(testing == null ? fitted.heldOut : testInput(testing, fitted))
-        .withValidation(
-            validating == null
-                ? null
-                : fitted.loaded.withTest(testInput(validating, fitted)).test());
-  }
-
-  LoadedInput load(Dataset<Row> table) {
-    return ReadFailure.unwrapped(
+    EncodedRows rows = fitted.rows;
+    return Caching.orRelease(
+        rows::close,
         () -> {
-          Fitted fitted = fit(RawTable.of("table", table));
-          return fitted.withTest(fitted.heldOut);
+          Input test = testing == null ? fitted.heldOut : testInput(testing, fitted);
+          return new ParsedInput(
+              rows,
+              fitted.schema,
+              test == null ? null : rows.encode(test),
+              validating == null ? null : rows.encode(testInput(validating, fitted)));
         });
   }
 
   /** Generates training rows, and then test rows. */
-  public LoadedInput generate(ExampleGenerator generator, long allRows, long allTestRows) {
+  public ParsedInput generate(ExampleGenerator generator, long allRows, long allTestRows) {
     requireNoColumnOptions("generated data");
     require(
         columns.positiveClass() == null && holdout == null,
-        "--holdout, --positive-class: not for generated data; test=ROWS in the spec sets its test set");
-    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    long numRows = plan.limit().apply(generator, allRows, notes.ofSample());
+        "%s, %s: not for generated data; test=ROWS in the spec sets its test set",
+        Setting.HOLDOUT,
+        Setting.POSITIVE_CLASS);
+    long numRows = limit.apply(generator, allRows, notes.ofSample());
     long numTestRows = testLimit().apply(generator, allTestRows, this::sampledTestSet);
-    return ReadFailure.unwrapped(
-        () -> {
-          DataLoader.Loaded loaded =
-              DataLoader.deal(
-                  Input.of(DataLoader.generated(context, generator, 0, numRows)),
-                  options,
-                  plan,
-                  feature -> true);
-          return new Fitted(
-                  loaded,
-                  InputSchema.ofVectors(loaded.data().numFeatures(), usualClasses(loaded), 1),
-                  options.labels(),
-                  null)
-              .withTest(
-                  numTestRows == 0
-                      ? null
-                      : Input.of(
-                          DataLoader.generated(
-                              context, generator, allRows, allRows + numTestRows)));
-        });
+    EncodedRows rows = EncodedRows.read(generated(generator, 0, numRows), options, feature -> true);
+    InputSchema schema = InputSchema.ofVectors(rows.numFeatures(), usualClasses(rows), 1);
+    Input test = numTestRows == 0 ? null : generated(generator, allRows, numTestRows);
+    return withTestSets(new Fitted(rows, schema, options.labels(), test), null, null);
   }
 
-  /** Loads a table of users, items and ratings, and holds out a share of them. */
-  public LoadedInput loadRatings(DataSource source, double testShare) {
-    return openRatings(source, null, false).asRows(options, testShare);
+  private Input generated(ExampleGenerator generator, long first, long numRows) {
+    return Input.of(Input.generated(spark.sparkContext(), generator, first, numRows));
   }
 
   /** Opens generated rows of a user and an item, and the test rows after them. */
   public RatingSource openRatings(ExampleGenerator generator, long allRows, long allTestRows) {
-    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    long numRows = plan.limit().apply(generator, allRows, notes.ofSample());
-    long numTestRows = plan.limit().apply(generator, allTestRows, unused -> {});
+    long numRows = limit.apply(generator, allRows, notes.ofSample());
+    long numTestRows = limit.apply(generator, allTestRows, unused -> {});
     return new RatingSource(
-        Input.of(DataLoader.generated(context, generator, 0, numRows)),
-        numTestRows == 0
-            ? null
-            : Input.of(DataLoader.generated(context, generator, numRows, numRows + numTestRows)),
+        generated(generator, 0, numRows),
+        numTestRows == 0 ? null : generated(generator, numRows, numTestRows),
         InputSchema.ofRatings(),
         null);
   }
@@ -187,18 +130,18 @@ public record InputLoader(
           DataFiles testLibsvm = testing == null ? null : testing.libsvm();
           require(
               testing == null || (libsvm == null) == (testLibsvm == null),
-              "--test: expected two tables or two LIBSVM files of ratings, got one of each");
+              "%s: expected two tables or two LIBSVM files of ratings, got one of each",
+              Setting.TEST);
           if (libsvm != null) {
             return new RatingSource(
-                ratings(libsvm, plan.limit(), notes.ofSample()),
+                ratings(libsvm, limit, notes.ofSample()),
                 testLibsvm == null ? null : ratings(testLibsvm, testLimit(), this::sampledTestSet),
                 InputSchema.ofRatings(),
                 null);
           }
           RatingsEncoder encoder = new RatingsEncoder(reading, columns, notes);
           RawTable raw =
-              plan.limit()
-                  .apply(opened.table(encoder.expectedNames(), null, notes), notes.ofSample());
+              limit.apply(opened.table(encoder.expectedNames(), null, notes), notes.ofSample());
           RawTable testRaw =
               testing == null
                   ? null
@@ -209,16 +152,18 @@ public record InputLoader(
           Dataset<Row> testRows = encoded.test();
           return new RatingSource(
               TableRows.input(raw.name(), encoded.training(), options.labels()),
-              testRows == null ? null : TableRows.input("--test", testRows, options.labels()),
+              testRows == null
+                  ? null
+                  : TableRows.input(Setting.TEST.toString(), testRows, options.labels()),
               encoded.schema(),
               encoded.ids());
         });
   }
 
-  private Input ratings(DataFiles libsvm, RowLimit limit, Consumer<String> sampled) {
+  private Input ratings(DataFiles libsvm, RowLimit rows, Consumer<String> sampled) {
     return LibsvmInput.of(
         libsvm.name(),
-        limit.apply(libsvm.lines(), sampled),
+        rows.apply(libsvm.lines(), sampled),
         options.labels(),
         null,
         false,
@@ -254,22 +199,9 @@ public record InputLoader(
             Objects.requireNonNullElse(reading.indexBase(), schema.indexBase()));
   }
 
-  /** A loaded training set, with the rule for the labels of a LIBSVM test set. */
+  /** A training set, with the rule for the labels of a LIBSVM test set. */
   private record Fitted(
-      DataLoader.Loaded loaded, InputSchema schema, LabelRule rule, @Nullable Input heldOut) {
-    LoadedInput withTest(@Nullable Input test) {
-      return new LoadedInput(
-          new SummarizedData(
-              test == null ? loaded.data() : loaded.withTest(test),
-              loaded.summarized().summary(),
-              0),
-          schema,
-          loaded.scaling(),
-          null,
-          null,
-          loaded.sample());
-    }
-  }
+      EncodedRows rows, InputSchema schema, LabelRule rule, @Nullable Input heldOut) {}
 
   private Fitted fit(RawTable raw) {
     TableEncoder.Encoded encoded = encoder().fit(raw, holdout);
@@ -277,10 +209,9 @@ public record InputLoader(
     LabelRule rule = options.labels();
     Dataset<Row> test = encoded.test();
     return new Fitted(
-        DataLoader.deal(
+        EncodedRows.read(
             TableRows.input(raw.name(), encoded.training(), rule),
             options,
-            plan,
             schema.featuresWithUnits()::get),
         schema,
         schema.classes().isEmpty() ? rule : new ClassLabels(schema.classes()).rule(rule.kind()),
@@ -294,7 +225,7 @@ public record InputLoader(
   private Fitted fit(DataFiles libsvm) {
     requireNoColumnOptions("LIBSVM data");
     String name = libsvm.name();
-    Dataset<Row> lines = plan.limit().apply(libsvm.lines(), notes.ofSample());
+    Dataset<Row> lines = limit.apply(libsvm.lines(), notes.ofSample());
     LabelRule rule = options.labels();
     int indexBase = Objects.requireNonNullElse(reading.indexBase(), 1);
     InvalidInputException failure = null;
@@ -340,23 +271,23 @@ public record InputLoader(
       int indexBase) {
     Input all = LibsvmInput.of(name, lines, rule, options.numFeatures(), false, indexBase);
     Holdout.Parts<Input> parts = holdout == null ? null : all.split(holdout);
-    DataLoader.Loaded loaded =
-        DataLoader.deal(parts == null ? all : parts.training(), options, plan, feature -> true);
-    List<String> names = classes == null ? usualClasses(loaded) : classes.names();
+    EncodedRows rows =
+        EncodedRows.read(parts == null ? all : parts.training(), options, feature -> true);
+    List<String> names = classes == null ? usualClasses(rows) : classes.names();
     notes.add("Format", "LIBSVM, indices from " + indexBase);
     notes.add(
         "Label",
         "first field"
             + (names.isEmpty() ? "" : "; " + new ClassLabels(names).description(rule.kind())));
     return new Fitted(
-        loaded,
-        InputSchema.ofVectors(loaded.data().numFeatures(), names, indexBase),
+        rows,
+        InputSchema.ofVectors(rows.numFeatures(), names, indexBase),
         classes == null ? rule : classes.rule(rule.kind()),
         parts == null ? null : parts.test());
   }
 
   /** Returns the label values by class, where {@link LoadOptions#labels} was applied. */
-  private List<String> usualClasses(DataLoader.Loaded loaded) {
+  private List<String> usualClasses(EncodedRows rows) {
     LabelRule rule = options.labels();
     if (rule.kind() == LabelKind.REAL || rule.kind() == LabelKind.COUNT) {
       return List.of();
@@ -370,17 +301,11 @@ public record InputLoader(
                       mapped, BigDecimal.valueOf(value).stripTrailingZeros().toPlainString()));
       return List.copyOf(byClass.values());
     }
+    List<InputBlock.Summary> splits = rows.packed.index.ordered();
     if (rule.kind() == LabelKind.BINARY) {
-      boolean hasZeros =
-          loaded.index().ordered().stream().anyMatch(block -> block.negativeLabel == 0);
-      return List.of(hasZeros ? "0" : "-1", "1");
+      return List.of(splits.stream().anyMatch(split -> split.negativeLabel == 0) ? "0" : "-1", "1");
     }
-    int largest =
-        (int)
-            Objects.requireNonNull(
-                    loaded.summarized().profiled(DataSummary.Statistics.LABELS).summary().profile())
-                .labels()
-                .max(0);
+    int largest = (int) splits.stream().mapToDouble(split -> split.largestLabel).max().orElse(0);
     return ClassLabels.numbered(Math.max(2, largest + 1)).names();
   }
 
@@ -406,13 +331,13 @@ public record InputLoader(
         libsvm.name(),
         testLimit().apply(libsvm.lines(), this::sampledTestSet),
         training.rule(),
-        training.loaded().data().numFeatures(),
+        training.rows().numFeatures(),
         true,
         schema.indexBase());
   }
 
   private RowLimit testLimit() {
-    return plan.limit().times(0.25);
+    return limit.times(0.25);
   }
 
   private void sampledTestSet(String description) {

@@ -56,7 +56,7 @@ final class LibsvmInput {
     Input input = of(name, lines, ANY_LABEL, 1, true, 0);
     JavaRDD<InputBlock> blocks = input.blocks().persist(StorageLevel.MEMORY_AND_DISK());
     try {
-      boolean hasIndexZero = InputIndex.of(input, blocks, false).numFeatures() > 0;
+      boolean hasIndexZero = InputIndex.of(input, false).numFeatures() > 0;
       List<Double> labels =
           blocks
               .flatMap(
@@ -76,7 +76,7 @@ final class LibsvmInput {
   /** Reads labels and vectors of a given size; larger indices are ignored. */
   static RawTable table(SparkSession spark, DataFiles files, int numFeatures, int indexBase) {
     Input input = of(files.name(), files.lines(), ANY_LABEL, numFeatures, true, indexBase);
-    InputIndex unused = InputIndex.of(input, input.blocks(), false);
+    InputIndex unused = InputIndex.of(input, false);
     JavaRDD<Row> rows =
         input
             .blocks()

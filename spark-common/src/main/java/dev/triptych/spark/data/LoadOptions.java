@@ -39,6 +39,14 @@ public record LoadOptions(
         numWorkers, DataDistribution.IID, seed, null, Scale.NONE, LabelRule.of(labelKind), null);
   }
 
+  boolean isIid() {
+    return distribution.kind() == DataDistribution.Kind.IID;
+  }
+
+  public LoadOptions withWorkers(int count) {
+    return new LoadOptions(count, distribution, seed, numFeatures, scale, labels, labelColumn);
+  }
+
   public LoadOptions withDistribution(DataDistribution newDistribution) {
     return new LoadOptions(
         numWorkers, newDistribution, seed, numFeatures, scale, labels, labelColumn);

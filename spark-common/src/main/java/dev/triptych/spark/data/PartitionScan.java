@@ -8,44 +8,44 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apache.commons.collections4.IteratorUtils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the first pass reports about one input partition. Its size does not grow with the blocks.
  */
-final class PartitionScan<T> implements Serializable {
+final class PartitionScan implements Serializable {
   private static final long serialVersionUID = 1L;
 
   /** One for each file split, or one in all if the rows have no repeatable order. */
   final List<Summary> splits = new ArrayList<>();
 
   final RowChecksum checksum = new RowChecksum();
-  final T summary;
+  final @Nullable RowSummary summary;
   long numBytes;
 
+  /** Reads the blocks, and adds them to the summary if there is one. */
   PartitionScan(
       Iterator<InputBlock> blocks,
       boolean byLabel,
       boolean isOrdered,
-      BlockSummarizer<T> summarizer) {
+      @Nullable RowSummary summary) {
+    this.summary = summary;
     List<TreeMap<Double, Long>> labels = new ArrayList<>();
-    summary =
-        summarizer.summarize(
-            IteratorUtils.transformedIterator(
-                blocks,
-                block -> {
-                  Summary next = block.summary;
-                  if (splits.isEmpty()
-                      || (isOrdered && !splits.get(splits.size() - 1).isSameSplit(next))) {
-                    splits.add(new Summary(next.file, next.start));
-                    labels.add(new TreeMap<>());
-                  }
-                  splits.get(splits.size() - 1).append(next);
-                  count(block.rows, byLabel, labels.get(labels.size() - 1));
-                  checksum.append(block.checksum);
-                  numBytes += block.rows.numBytes();
-                  return block.rows;
-                }));
+    while (blocks.hasNext()) {
+      InputBlock block = blocks.next();
+      Summary next = block.summary;
+      if (splits.isEmpty() || (isOrdered && !splits.get(splits.size() - 1).isSameSplit(next))) {
+        splits.add(new Summary(next.file, next.start));
+        labels.add(new TreeMap<>());
+      }
+      splits.get(splits.size() - 1).append(next);
+      count(block.rows, byLabel, labels.get(labels.size() - 1));
+      checksum.append(block.checksum);
+      numBytes += block.rows.numBytes();
+      if (summary != null) {
+        summary.add(block.rows, true);
+      }
+    }
     for (int s = 0; s < splits.size(); s++) {
       splits.get(s).setLabels(labels.get(s));
     }

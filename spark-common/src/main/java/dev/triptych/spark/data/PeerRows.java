@@ -42,7 +42,7 @@ public final class PeerRows implements Serializable {
 
   /** Call on the driver. With {@code isCompact}, it includes each worker's features. */
   public PeerRows(TrainingData data, boolean isCompact) {
-    WorkerBlocks blocks = data.grouped();
+    WorkerBlocks blocks = data.rows;
     partitionsByWorker = blocks.layout.groups();
     rowsPerBlock =
         IntStream.range(0, data.numWorkers())

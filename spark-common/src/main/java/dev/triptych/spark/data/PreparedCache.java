@@ -4,7 +4,6 @@ import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.plan.Preparation;
 import java.nio.ByteBuffer;
 import java.nio.DoubleBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
@@ -16,44 +15,38 @@ import org.jspecify.annotations.Nullable;
  * latest copy, so a search needs no more storage than its running fits. Thread-safe.
  */
 final class PreparedCache {
-  /** Cached rows, which are released by their last holder. */
-  private static final class Copy {
-    final List<?> key;
-    final SummarizedData rows;
-    int numHolders;
-
-    Copy(List<?> key, SummarizedData rows) {
-      this.key = key;
-      this.rows = rows;
-    }
-  }
-
   private @Nullable Copy latest;
   private boolean isClosed;
 
-  /** The copies that one fit uses. */
-  final class Lease {
-    private final List<Copy> held = new ArrayList<>();
+  /** Cached rows, which are released by their last holder. */
+  final class Copy {
+    final TrainingData data;
+    private final List<?> key;
+    private int numHolders;
 
-    /** Returns the access for rows that are equal whenever their assignments are. */
-    Access forRows(List<?> assignment) {
-      return (preparation, withSample, prepare) ->
-          acquire(key(assignment, preparation, withSample), prepare, held);
+    private Copy(List<?> key, TrainingData data) {
+      this.key = key;
+      this.data = data;
     }
 
-    void close() {
+    void release() {
       synchronized (PreparedCache.this) {
-        held.forEach(PreparedCache::release);
-        held.clear();
+        if (--numHolders == 0) {
+          data.release();
+        }
       }
     }
   }
 
-  /** Finds or makes the prepared form of some assigned rows. */
+  /** Finds or makes the prepared form of some assigned rows. The caller must release it. */
   interface Access {
-    /** Returns rows that stay cached until the lease is closed. */
-    SummarizedData get(
-        Preparation preparation, boolean withSample, Supplier<SummarizedData> prepare);
+    Copy acquire(Preparation preparation, boolean withSample, Supplier<TrainingData> prepare);
+  }
+
+  /** Returns the access for rows that are equal whenever their assignments are. */
+  Access forRows(List<?> assignment) {
+    return (preparation, withSample, prepare) ->
+        acquire(key(assignment, preparation, withSample), prepare);
   }
 
   private static List<?> key(List<?> assignment, Preparation preparation, boolean withSample) {
@@ -69,8 +62,7 @@ final class PreparedCache {
         ByteBuffer.wrap(SerializationUtils.serialize(change.change())));
   }
 
-  private synchronized SummarizedData acquire(
-      List<?> key, Supplier<SummarizedData> prepare, List<Copy> held) {
+  private synchronized Copy acquire(List<?> key, Supplier<TrainingData> prepare) {
     Copy copy = latest;
     if (copy == null || !copy.key.equals(key)) {
       dropLatest();
@@ -81,20 +73,13 @@ final class PreparedCache {
       }
     }
     copy.numHolders++;
-    held.add(copy);
-    return copy.rows;
+    return copy;
   }
 
   private void dropLatest() {
     if (latest != null) {
-      release(latest);
+      latest.release();
       latest = null;
-    }
-  }
-
-  private static void release(Copy copy) {
-    if (--copy.numHolders == 0 && !copy.rows.data().blocks().context().isStopped()) {
-      copy.rows.data().blocks().unpersist(false);
     }
   }
 

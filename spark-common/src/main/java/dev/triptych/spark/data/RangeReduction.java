@@ -1,11 +1,13 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.spark.cluster.PiecewiseCollect;
 import dev.triptych.spark.cluster.TreeReduction;
+import dev.triptych.spark.read.ReadFailure;
 import java.io.Serializable;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
@@ -51,16 +53,16 @@ final class RangeReduction {
   }
 
   /**
-   * Passes the total of each range, and the range's first position, to an action on the driver.
-   * Values are merged in partition order, so that sums repeat bit for bit.
+   * Merges the values range by range, and joins the statistics of the ranges on the driver. Values
+   * are merged in partition order, so that sums repeat bit for bit.
    */
-  static <T> void forEach(
+  static <T> FeatureStatistics reduce(
       JavaRDD<T> values,
       int[] bounds,
       Slicer<T> slicer,
       TreeReduction.Merge<T> merge,
       int fanIn,
-      BiConsumer<T, Integer> action) {
+      Function<T, FeatureStatistics> statistics) {
     int count = bounds.length - 1;
     JavaRDD<Tuple2<T, Integer>> totals =
         values
@@ -86,11 +88,19 @@ final class RangeReduction {
                       TreeReduction.reduceLocally(ordered, merge, fanIn),
                       bounds[TaskContext.getPartitionId()]);
                 });
-    PiecewiseCollect.forEach(
-        totals,
-        FeatureSums.STATISTICS_BYTES * bounds[count],
-        jobBytes(values.context()),
-        "feature statistics",
-        total -> action.accept(total._1(), total._2()));
+    FeatureStatistics joined = new FeatureStatistics(bounds[count]);
+    return ReadFailure.unwrapped(
+        () -> {
+          PiecewiseCollect.forEach(
+              totals,
+              FeatureSums.STATISTICS_BYTES * bounds[count],
+              jobBytes(values.context()),
+              "feature statistics",
+              total -> {
+                FeatureStatistics part = statistics.apply(total._1());
+                part.copyTo(joined, 0, part.numFeatures(), k -> total._2() + k);
+              });
+          return joined;
+        });
   }
 }

@@ -174,7 +174,7 @@ public final class RatingMatrix implements AutoCloseable {
   }
 
   /** Assigns the blocks of {@link #byUser()} to as many workers as this matrix was made for. */
-  public SummarizedData forWorkers(Layout planned) {
+  public TrainingData forWorkers(Layout planned) {
     EvenRanges blocks = blocks(table.numUsers());
     BlockLayout assigned =
         new BlockLayout(
@@ -182,17 +182,13 @@ public final class RatingMatrix implements AutoCloseable {
             GroupedRdd.consecutive(blocks.count(), blocks.count() / numWorkers),
             IntStream.range(0, blocks.count()).mapToLong(blocks::size).toArray(),
             TreeReduction.DEFAULT_DEPTH);
-    return SummarizedData.of(
-        TrainingData.of(
-            new WorkerBlocks(byUser, assigned, List.of()).toJavaRDD(),
-            table.numItems(),
-            assigned.rowsPerWorker(),
-            table.numRatings(),
-            table.summary.squares / table.numUsers()),
+    return TrainingData.of(
+        new WorkerBlocks(byUser, assigned, List.of()),
         planned,
-        new DataProfile(0),
-        null,
-        0);
+        table.numItems(),
+        table.numRatings(),
+        table.summary.squares / table.numUsers(),
+        new DataProfile(0));
   }
 
   @Override

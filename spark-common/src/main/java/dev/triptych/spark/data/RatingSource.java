@@ -88,17 +88,15 @@ public record RatingSource(
   }
 
   /** Reads the same split for the solver that steps on single ratings. */
-  public LoadedInput asRows(LoadOptions options, double testShare) {
+  public Ratings asRows(LoadOptions options, double testShare) {
     return ReadFailure.unwrapped(
         () -> {
           try (PackedRows others = readTest()) {
-            return LoadedInput.of(
-                Ratings.load(
-                    input,
-                    others == null ? null : others.blocks(),
-                    options,
-                    test == null ? testShare : 0),
-                schema);
+            return Ratings.load(
+                input,
+                others == null ? null : others.blocks(),
+                options,
+                test == null ? testShare : 0);
           }
         });
   }

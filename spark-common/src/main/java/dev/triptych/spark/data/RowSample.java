@@ -22,7 +22,8 @@ final class RowSample {
     int count = (int) Math.ceil(Math.min(1, share) * (double) numRows);
     IndexPermutation order = new IndexPermutation(numRows, seed);
     JavaRDD<Tuple2<int[], ExampleBlock>> drawn =
-        rows.mapNumbered((blocks, numbers) -> draw(blocks, numbers, order, count, transform));
+        rows.index.mapNumbered(
+            rows.cached, (blocks, numbers) -> draw(blocks, numbers, order, count, transform));
     List<ExampleBlock> parts = new ArrayList<>();
     int[] sources = new int[count];
     int next = 0;

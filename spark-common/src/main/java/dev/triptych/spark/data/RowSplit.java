@@ -2,13 +2,13 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.core.metrics.LabelSums;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.apache.commons.collections4.IteratorUtils;
-import org.apache.spark.api.java.JavaRDD;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 record RowSplit(long[] rows, long[] heldOut, @Nullable Strata strata, long seed, boolean compresses)
     implements Serializable {
   /** Holds out about {@code count} rows, but leaves each partition at least one. */
-  static RowSplit of(BlockLayout layout, long count, @Nullable PartitionLabels labels, long seed) {
+  static RowSplit of(BlockLayout layout, long count, @Nullable List<LabelSums> labels, long seed) {
     long[] rows = layout.rowsPerPartition();
     double share = (double) count / (double) Arrays.stream(rows).sum();
     long[] heldOut = new long[rows.length];
@@ -41,20 +41,12 @@ record RowSplit(long[] rows, long[] heldOut, @Nullable Strata strata, long seed,
     return new RowSplit(rows, heldOut, strata, seed, rows.length > layout.groups().length);
   }
 
-  /** Returns a view of the rows that remain. */
-  WorkerBlocks training(WorkerBlocks all) {
-    long[] remaining = new long[rows.length];
-    Arrays.setAll(remaining, p -> rows[p] - heldOut[p]);
-    return part(all, false).withRowsPerPartition(remaining);
-  }
-
-  JavaRDD<ExampleBlock> validation(WorkerBlocks all) {
-    return part(all, true).toJavaRDD();
-  }
-
-  private WorkerBlocks part(WorkerBlocks all, boolean isHeldOut) {
+  /** Returns a view of the held-out rows, or of those that remain. */
+  WorkerBlocks part(WorkerBlocks all, boolean isHeldOut) {
+    long[] sizes = new long[rows.length];
+    Arrays.setAll(sizes, p -> isHeldOut ? heldOut[p] : rows[p] - heldOut[p]);
     boolean isOneBlockEach = all.layout.kind() != BlockLayout.Kind.IN_PLACE;
-    return all.withParts(
+    return all.view(
         (p, members) -> {
           // Stratifying reads the rows twice, which must not repeat a shuffle.
           Iterable<ExampleBlock> blocks =
@@ -78,7 +70,8 @@ record RowSplit(long[] rows, long[] heldOut, @Nullable Strata strata, long seed,
                 }
                 return pick(block, kept.stream().toArray());
               });
-        });
+        },
+        sizes);
   }
 
   /** Returns those of the ascending rows that lie in first..end, counted from the first. */

@@ -1,6 +1,13 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
+import dev.triptych.core.data.FeatureScaling;
+import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.CostModel;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How features are scaled, by the statistics of the training set.
@@ -33,6 +40,44 @@ public record Scale(Kind kind, double factor) {
     }
   }
 
+  /** The scaling of some rows, or null for none, and how many zeros it turns into stored values. */
+  record Fitted(@Nullable FeatureScaling scaling, long numAdded) {}
+
+  /**
+   * Finds the scaling; may run a Spark job. {@link Kind#AUTO} scales the features that have a unit.
+   */
+  Fitted fit(PackedRows rows, int numFeatures, IntPredicate hasUnit) {
+    if (kind != Kind.NONE && kind != Kind.AUTO) {
+      HeapLimit.check(
+          Setting.SCALE.toString(), numFeatures, (kind == Kind.FACTOR ? 16.0 : 96.0) * numFeatures);
+    }
+    return switch (kind) {
+      case NONE -> new Fitted(null, 0);
+      // As in the planner, the driver has no statistics of a model that it cannot hold.
+      case AUTO ->
+          numFeatures > CostModel.MAX_COLLECTED_WEIGHTS
+                  || IntStream.range(0, numFeatures).noneMatch(hasUnit)
+              ? new Fitted(null, 0)
+              : new Fitted(FeatureScaling.withoutUnits(rows.statistics(numFeatures), hasUnit), 0);
+      case FACTOR -> new Fitted(FeatureScaling.factor(numFeatures, factor), 0);
+      case STANDARD -> new Fitted(FeatureScaling.standard(statistics(rows, numFeatures)), 0);
+      case MINMAX -> {
+        FeatureStatistics features = statistics(rows, numFeatures);
+        FeatureScaling scaling = FeatureScaling.minMax(features);
+        yield new Fitted(
+            scaling,
+            IntStream.of(scaling.shiftedFeatures())
+                .mapToLong(j -> features.numRows() - features.count(j))
+                .sum());
+      }
+    };
+  }
+
+  /** Checkpoints hold a checksum of the scaled values, so the rounding must not change. */
+  private static FeatureStatistics statistics(PackedRows rows, int numFeatures) {
+    return FeatureSums.statistics(rows.byCore(), numFeatures, false);
+  }
+
   /** Every value times {@code factor}, such as 1/255 for pixels. */
   public static Scale times(double factor) {
     return new Scale(Kind.FACTOR, factor);
@@ -60,10 +105,11 @@ public record Scale(Kind kind, double factor) {
           double divisor = parts.length == 1 ? 1 : Double.parseDouble(parts[1]);
           return times(Double.parseDouble(parts[0]) / divisor);
         } catch (IllegalArgumentException e) {
-          throw new InvalidInputException(
-              "--scale: expected auto, none, minmax, standard or a factor such as 1/255, got \"%s\""
-                  .formatted(text),
-              e);
+          throw InvalidInputException.of(
+              e,
+              "%s: expected auto, none, minmax, standard or a factor such as 1/255, got \"%s\"",
+              Setting.SCALE,
+              text);
         }
     }
   }

@@ -4,8 +4,12 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.spark.rdd.GroupedRdd;
+import dev.triptych.spark.rdd.PlainCollect;
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
 import java.util.stream.LongStream;
 
 /**
@@ -16,17 +20,33 @@ import java.util.stream.LongStream;
  */
 @SuppressWarnings("ArrayRecordComponent")
 record Strata(LabelKind kind, long[][] quotas) implements Serializable {
+  /** Sums the labels of each partition, in a Spark job with one task per worker. */
+  static List<LabelSums> labels(WorkerBlocks all, LabelKind kind) {
+    int[][] groups = all.layout.groups();
+    GroupedRdd.Reader<ExampleBlock, LabelSums> reader =
+        (worker, members) ->
+            members.stream().map(blocks -> LabelSums.of(blocks, kind)).toList().iterator();
+    Iterator<LabelSums> sums =
+        PlainCollect.toList(new GroupedRdd<>(all.parts, groups, reader, List.of()).toJavaRDD())
+            .iterator();
+    LabelSums[] byPartition = new LabelSums[all.parts.getNumPartitions()];
+    Arrays.setAll(byPartition, p -> new LabelSums(kind));
+    Arrays.stream(groups).flatMapToInt(Arrays::stream).forEach(p -> byPartition[p] = sums.next());
+    return List.of(byPartition);
+  }
+
   /**
    * Divides each partition's held-out rows among the strata. Rounding errors carry over to the next
    * partition, so a class gets its share even if no partition has two of its rows.
    */
-  static Strata of(PartitionLabels labels, long[] rows, long[] heldOut) {
-    LabelSums total = labels.total();
+  static Strata of(List<LabelSums> labels, long[] rows, long[] heldOut) {
+    LabelKind kind = labels.get(0).kind();
+    LabelSums total = labels.stream().reduce(new LabelSums(kind), LabelSums::merge);
     long[] remaining = sizes(total, total.numClasses(), Arrays.stream(rows).sum());
     long[][] quotas = new long[rows.length][remaining.length];
     double[] due = new double[remaining.length];
     for (int p = 0; p < rows.length; p++) {
-      long[] sizes = sizes(labels.partitions().get(p), total.numClasses(), rows[p]);
+      long[] sizes = sizes(labels.get(p), total.numClasses(), rows[p]);
       for (int s = 0; s < due.length; s++) {
         due[s] += (double) heldOut[p] * (double) sizes[s] / (double) Math.max(1, rows[p]);
       }
@@ -46,7 +66,7 @@ record Strata(LabelKind kind, long[][] quotas) implements Serializable {
         remaining[next]--;
       }
     }
-    return new Strata(labels.kind(), quotas);
+    return new Strata(kind, quotas);
   }
 
   private static long[] sizes(LabelSums labels, int numClasses, long numRows) {

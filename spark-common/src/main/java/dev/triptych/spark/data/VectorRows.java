@@ -8,8 +8,6 @@ import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.InternalRows;
 import java.math.BigInteger;
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -33,27 +31,20 @@ public final class VectorRows implements InputBlocks.RecordParser {
   }
 
   /**
-   * Reads and caches a table of these three columns in one Spark job. Rows of weight 0 are left
-   * out. A fourth column of finite numbers becomes a last feature.
+   * Reads, caches and {@linkplain PackedRows#summary summarizes} a table of these three columns in
+   * one Spark job. Rows of weight 0 are left out. A fourth column of finite numbers becomes a last
+   * feature.
    *
    * @param largestClass infinite if the labels are numbers
-   * @param summarizers gives the summarizer for a number of partitions
-   * @param summaries receives the summary of each partition
    */
-  public static <T> PackedRows read(
-      Dataset<Row> table,
-      double largestClass,
-      int aggregationDepth,
-      IntFunction<BlockSummarizer<T>> summarizers,
-      Consumer<T> summaries) {
+  public static PackedRows read(Dataset<Row> table, double largestClass, int aggregationDepth) {
     JavaRDD<InputBlock> blocks =
         withoutTinyTasks(table, InternalRows.withVectorViews(table))
             .mapPartitions(
                 rows -> new InputBlocks(rows, () -> new VectorRows(largestClass), false));
     return PackedRows.read(
         blocks,
-        cached ->
-            InputIndex.scan(cached, false, summarizers.apply(cached.getNumPartitions()), summaries),
+        RowSummary.ofInput(Double.isFinite(largestClass), blocks.getNumPartitions()),
         aggregationDepth);
   }
 

@@ -1,17 +1,19 @@
 package dev.triptych.spark.data;
 
-import dev.triptych.core.conditioning.RowSplitting;
+import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.HeapReservation;
-import java.io.Reader;
+import dev.triptych.spark.read.ReadFailure;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.NarrowDependency;
+import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function;
@@ -20,73 +22,99 @@ import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
-/**
- * The RDD behind {@link TrainingData#blocks}: partition i streams the cached blocks of worker i.
- */
-final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
-  private static final long serialVersionUID = 1L;
-
+/** The blocks of every worker, and the caches that they are read from. For the driver only. */
+final class WorkerBlocks {
   /** With this many times the storage memory, attempts to cache in memory only churn the heap. */
   private static final double DISK_ONLY_ABOVE = 1.5;
 
   private static final long ALWAYS_FITS_BYTES = 32L << 20;
 
-  final transient BlockLayout layout;
-  final transient JavaRDD<ExampleBlock> parts;
-  private final transient List<RDD<?>> storage;
-  private transient @Nullable WorkerBlocks byCore;
+  /** The partitions that the layout groups. */
+  final JavaRDD<ExampleBlock> parts;
+
+  final BlockLayout layout;
+
+  /** Partition i streams the blocks of worker i. */
+  final JavaRDD<ExampleBlock> byWorker;
+
+  /** The size of the cache that these blocks need; 0 if they are cheap to read as they are. */
+  final long uncachedBytes;
 
   /** Null unless other fits have the same rows. Views do not inherit it. */
-  transient PreparedCache.@Nullable Access preparedCopies;
+  PreparedCache.@Nullable Access preparedCopies;
+
+  private final List<RDD<?>> storage;
+  private WorkerBlocks byCore = this;
+  private @Nullable JavaRDD<CompactBlock> columns;
 
   /** Groups {@code parts}, which is one of the cached RDDs in {@code storage} or a view of them. */
   WorkerBlocks(JavaRDD<ExampleBlock> parts, BlockLayout layout, List<RDD<?>> storage) {
-    super(parts, layout.groups(), GroupedRdd::inSequence, storage);
-    this.layout = layout;
-    this.parts = parts;
-    this.storage = storage;
+    this(parts, layout, storage, 0);
   }
 
-  /** Also accepts any RDD with one block per worker. */
+  private WorkerBlocks(
+      JavaRDD<ExampleBlock> parts, BlockLayout layout, List<RDD<?>> storage, long uncachedBytes) {
+    this.parts = parts;
+    this.layout = layout;
+    this.storage = storage;
+    this.uncachedBytes = uncachedBytes;
+    this.byWorker =
+        new GroupedRdd<ExampleBlock, ExampleBlock>(
+                parts, layout.groups(), GroupedRdd::inSequence, storage)
+            .toJavaRDD();
+  }
+
+  /** Takes over an RDD with one block per worker. */
   static WorkerBlocks of(JavaRDD<ExampleBlock> blocks, long[] rowsPerWorker) {
-    if (blocks.rdd() instanceof WorkerBlocks own) {
-      return own;
-    }
     int count = blocks.getNumPartitions();
     BlockLayout.Kind kind =
         count == rowsPerWorker.length ? BlockLayout.Kind.CONSECUTIVE : BlockLayout.Kind.GATHERED;
     return new WorkerBlocks(
         blocks,
-        new BlockLayout(kind, consecutive(count, 1), rowsPerWorker, TreeReduction.DEFAULT_DEPTH),
+        new BlockLayout(
+            kind, GroupedRdd.consecutive(count, 1), rowsPerWorker, TreeReduction.DEFAULT_DEPTH),
         List.of(blocks.rdd()));
   }
 
-  /** Returns the same blocks, whose {@link #unpersist} leaves the cache in place. */
+  SparkContext context() {
+    return parts.context();
+  }
+
+  /** Returns the same blocks, whose {@link #release} leaves the cache in place. */
   WorkerBlocks borrowed() {
     return new WorkerBlocks(parts, layout, List.of());
   }
 
-  /** Returns a view that transforms each block whenever it is read. */
-  WorkerBlocks view(BlockTransform transform) {
-    return withParts(
-        (index, members) ->
-            IteratorUtils.transformedIterator(members.get(0).iterator(), transform::apply));
+  /** Marks a view as too slow to compute in every pass. */
+  WorkerBlocks needingCache(long numBytes) {
+    return new WorkerBlocks(parts, layout, storage, numBytes);
   }
 
-  /** Returns a view with other blocks for the rows of each partition. */
-  WorkerBlocks withParts(Reader<ExampleBlock, ExampleBlock> reader) {
-    return new WorkerBlocks(
-        new GroupedRdd<>(parts, consecutive(parts.getNumPartitions(), 1), reader, List.of())
-            .toJavaRDD(),
-        layout,
-        storage);
+  /** Returns a view that transforms each block whenever it is read. */
+  WorkerBlocks view(BlockTransform transform) {
+    return view(
+        (index, members) ->
+            IteratorUtils.transformedIterator(members.get(0).iterator(), transform::apply),
+        layout.rowsPerPartition());
+  }
+
+  /** Returns a view with other blocks in each partition, and these numbers of rows. */
+  WorkerBlocks view(GroupedRdd.Reader<ExampleBlock, ExampleBlock> reader, long[] rows) {
+    return new WorkerBlocks(eachPartition(parts, reader), layout.withRows(rows), storage);
+  }
+
+  private static <T, U> JavaRDD<U> eachPartition(
+      JavaRDD<T> source, GroupedRdd.Reader<T, U> reader) {
+    return new GroupedRdd<>(
+            source, GroupedRdd.consecutive(source.getNumPartitions(), 1), reader, List.of())
+        .toJavaRDD();
   }
 
   /** Returns the same blocks with one worker for each equal run of consecutive workers. */
   WorkerBlocks ofReplicas(int count) {
     int[][] all = layout.groups();
     int[][] groups =
-        Arrays.stream(consecutive(all.length, all.length / count))
+        Arrays.stream(GroupedRdd.consecutive(all.length, all.length / count))
             .map(cores -> Arrays.stream(cores).flatMap(core -> Arrays.stream(all[core])).toArray())
             .toArray(int[][]::new);
     WorkerBlocks merged =
@@ -101,7 +129,17 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
 
   /** Returns the blocks as they were before {@link #ofReplicas}. */
   WorkerBlocks byCore() {
-    return byCore == null ? this : byCore;
+    return byCore;
+  }
+
+  /** Returns the features of each worker with their frequencies, which the first use caches. */
+  synchronized JavaRDD<CompactBlock> columns(int numFeatures) {
+    if (columns == null) {
+      columns =
+          FeatureCounts.columns(
+              byWorker, numFeatures, Arrays.stream(layout.rowsPerPartition()).sum());
+    }
+    return columns.persist(StorageLevel.MEMORY_AND_DISK());
   }
 
   /** Returns the RDD whose cached partitions these blocks are, or are a view of. */
@@ -116,47 +154,33 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
     return rdd;
   }
 
-  /** Describes a view that has left out some rows. */
-  WorkerBlocks withRowsPerPartition(long[] rows) {
-    return new WorkerBlocks(
-        parts,
-        new BlockLayout(layout.kind(), layout.groups(), rows, layout.aggregationDepth()),
-        storage);
-  }
-
-  /** Returns a view after {@link RowSplitting}. */
-  WorkerBlocks withHeavyRowsSplit() {
-    return new WorkerBlocks(
-        view(RowSplitting::split).parts, layout.withRowsTimes(RowSplitting.GROWTH), storage);
-  }
-
   /** Returns a copy that is cached on first use and released independently of this one. */
   WorkerBlocks copy(long estimatedBytes) {
-    return copy(estimatedBytes, List.of());
-  }
-
-  private WorkerBlocks copy(long estimatedBytes, List<RDD<?>> inherited) {
     boolean isFarTooLarge =
         estimatedBytes > ALWAYS_FITS_BYTES
             && (double) estimatedBytes > DISK_ONLY_ABOVE * storageCapacity();
     JavaRDD<ExampleBlock> cached =
-        concat(parts, consecutive(parts.getNumPartitions(), 1))
+        WorkerBlocks.<ExampleBlock, ExampleBlock>eachPartition(parts, GroupedRdd::inSequence)
             .setName("training set")
             .persist(isFarTooLarge ? StorageLevel.DISK_ONLY() : StorageLevel.MEMORY_AND_DISK());
-    return new WorkerBlocks(
-        cached,
-        layout,
-        Stream.concat(inherited.stream(), Stream.<RDD<?>>of(cached.rdd())).toList());
+    return new WorkerBlocks(cached, layout, List.of(cached.rdd()));
+  }
+
+  /** Returns a filled {@link #copy}; a Spark job. */
+  WorkerBlocks filledCopy(long estimatedBytes) {
+    WorkerBlocks copy = copy(estimatedBytes);
+    Caching.orRelease(copy::release, copy.byWorker::count);
+    return copy;
   }
 
   /** Caches this view in place of its storage. A small one is not worth a job, so both are kept. */
   WorkerBlocks replaceStorage(long estimatedBytes) {
     if (estimatedBytes <= ALWAYS_FITS_BYTES) {
-      return copy(estimatedBytes, storage);
+      WorkerBlocks copy = copy(estimatedBytes);
+      return new WorkerBlocks(copy.parts, layout, ListUtils.union(storage, copy.storage));
     }
-    WorkerBlocks copy = copy(estimatedBytes);
-    Caching.fill(copy, copy::count);
-    unpersist(false);
+    WorkerBlocks copy = filledCopy(estimatedBytes);
+    release();
     return copy;
   }
 
@@ -169,10 +193,20 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
         .sum();
   }
 
+  /** Unpersists the caches that these blocks own. */
+  synchronized void release() {
+    if (!context().isStopped()) {
+      byWorker.unpersist(false);
+      if (columns != null) {
+        columns.unpersist(false);
+      }
+    }
+  }
+
   /** Returns one element per worker. The elements cannot leave their tasks. */
   JavaRDD<WorkerRows> workers() {
     BlockLayout shape = layout;
-    Reader<ExampleBlock, WorkerRows> reader =
+    GroupedRdd.Reader<ExampleBlock, WorkerRows> reader =
         (worker, members) ->
             shape.kind() == BlockLayout.Kind.GATHERED
                 ? IteratorUtils.transformedIterator(members.get(0).iterator(), WorkerRows::of)
@@ -185,23 +219,27 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
     return new GroupedRdd<>(parts, shape.groups(), reader, List.of()).toJavaRDD();
   }
 
-  /** Summarizes each worker's blocks and merges the results in order; a Spark job. */
-  <T> T summarize(BlockSummarizer<T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
-    return summarizeWorkers(rows -> summarizer.summarize(rows.iterator()), merge, bytesEach);
+  /** Summarizes each worker's blocks in one pass, and merges the results in order; a Spark job. */
+  <T> T summarize(
+      Function<Iterator<ExampleBlock>, T> summarizer,
+      TreeReduction.Merge<T> merge,
+      long bytesEach) {
+    return summarizeWorkers(rows -> summarizer.call(rows.iterator()), merge, bytesEach);
   }
 
   /** The same for a summary that reads the rows more than once. */
   <T> T summarizeWorkers(
       Function<WorkerRows, T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
-    return TreeReduction.reduce(
-        summaries(summarizer, merge, bytesEach), merge, bytesEach, layout.aggregationDepth());
+    JavaRDD<T> summaries = summaries(summarizer, merge, bytesEach);
+    return ReadFailure.unwrapped(
+        () -> TreeReduction.reduce(summaries, merge, bytesEach, layout.aggregationDepth()));
   }
 
   /** Returns one summary per partition; runs no job. */
   <T> JavaRDD<T> summaries(
       Function<WorkerRows, T> summarizer, TreeReduction.Merge<T> merge, long bytesEach) {
-    JavaRDD<WorkerRows> workers = workers();
-    Reader<WorkerRows, T> reader =
+    return eachPartition(
+        workers(),
         (group, members) -> {
           try (HeapReservation unused = new HeapReservation(2 * bytesEach)) {
             T total = null;
@@ -211,8 +249,6 @@ final class WorkerBlocks extends GroupedRdd<ExampleBlock, ExampleBlock> {
             }
             return List.of(Objects.requireNonNull(total)).iterator();
           }
-        };
-    return new GroupedRdd<>(workers, consecutive(workers.getNumPartitions(), 1), reader, List.of())
-        .toJavaRDD();
+        });
   }
 }

@@ -66,15 +66,15 @@ record WorkerShuffle(
     }
   }
 
-  static WorkerShuffle of(InputIndex index, LoadOptions options, int numFeatures, boolean dense) {
+  static WorkerShuffle of(
+      InputIndex index, int numWorkers, boolean isIid, int numFeatures, boolean dense) {
     long numRows = index.numRows();
     int numBlocks =
-        blocksPerWorker(
-            numRows, dense ? numRows * numFeatures : index.numEntries(), options.numWorkers());
+        blocksPerWorker(numRows, dense ? numRows * numFeatures : index.numEntries(), numWorkers);
     return new WorkerShuffle(
-        new EvenRanges(numRows, options.numWorkers()),
+        new EvenRanges(numRows, numWorkers),
         numBlocks,
-        numBlocks > 1 && options.distribution().kind() != DataDistribution.Kind.IID,
+        numBlocks > 1 && !isIid,
         numFeatures,
         dense);
   }
@@ -92,24 +92,19 @@ record WorkerShuffle(
 
   /** Returns the workers' blocks, not yet cached. */
   WorkerBlocks apply(
-      JavaRDD<InputBlock> input,
-      InputIndex index,
-      LoadOptions options,
-      BlockTransform transform,
-      int aggregationDepth,
-      Layout layout) {
+      PackedRows rows, LoadOptions options, BlockTransform transform, Layout layout) {
     JavaRDD<ExampleBlock> blocks =
         layout.shufflesInMemory()
-            ? InMemoryShuffle.apply(input, index, this, options.seed(), transform)
-            : throughFiles(input, index, options, transform);
+            ? InMemoryShuffle.apply(rows.cached, rows.index, this, options.seed(), transform)
+            : throughFiles(rows.cached, rows.index, options, transform);
     return new WorkerBlocks(
         TaskSlots.placed(blocks, layout.replicas()),
         new BlockLayout(
             interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
             GroupedRdd.consecutive(numBlocks(), blocksPerWorker),
             IntStream.range(0, numBlocks()).mapToLong(this::numRows).toArray(),
-            aggregationDepth),
-        List.of());
+            rows.aggregationDepth),
+        rows.storage());
   }
 
   JavaRDD<ExampleBlock> throughFiles(

@@ -24,11 +24,10 @@ import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
-import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 
 /** Validation rows in the variables of a run: on the driver, or cached by Spark. */
-public final class ValidationRows implements AutoCloseable {
+public final class ValidationRows {
   private static final long SUMS_BYTES = 1 << 17;
 
   private final JavaRDD<ExampleBlock> cached;
@@ -42,32 +41,19 @@ public final class ValidationRows implements AutoCloseable {
     this.local = local;
   }
 
-  /** Reads the rows, and collects them if they fit the driver; up to two Spark jobs. */
-  public static ValidationRows load(JavaRDD<ExampleBlock> blocks) {
-    JavaRDD<ExampleBlock> cached =
-        blocks
-            .filter(block -> block.numRows() > 0)
-            .setName("validation set")
-            .persist(StorageLevel.MEMORY_AND_DISK());
-    try {
-      long[] counts =
-          cached
-              .map(
-                  block ->
-                      new long[] {
-                        IntStream.range(0, block.numRows())
-                            .filter(r -> block.weight(r) > 0)
-                            .count(),
-                        block.numStored()
-                      })
-              .fold(new long[2], (a, b) -> new long[] {a[0] + b[0], a[1] + b[1]});
-      ValidationPlan.Size size = new ValidationPlan.Size(counts[0], counts[1]);
-      return new ValidationRows(
-          cached, size, size.fitsDriver() ? PlainCollect.toList(cached) : null);
-    } catch (Exception e) {
-      cached.unpersist(false);
-      throw e;
-    }
+  /** Counts cached rows, and collects them if they fit the driver; up to two Spark jobs. */
+  public static ValidationRows of(JavaRDD<ExampleBlock> cached) {
+    long[] counts =
+        cached
+            .map(
+                block ->
+                    new long[] {
+                      IntStream.range(0, block.numRows()).filter(r -> block.weight(r) > 0).count(),
+                      block.numStored()
+                    })
+            .fold(new long[2], (a, b) -> new long[] {a[0] + b[0], a[1] + b[1]});
+    ValidationPlan.Size size = new ValidationPlan.Size(counts[0], counts[1]);
+    return new ValidationRows(cached, size, size.fitsDriver() ? PlainCollect.toList(cached) : null);
   }
 
   /** Evaluates weights on rows that are not kept; a Spark job. */
@@ -144,12 +130,7 @@ public final class ValidationRows implements AutoCloseable {
 
   /** Sums the labels; a Spark job unless the rows are on the driver. */
   public LabelSums labels(LabelKind kind) {
-    if (local == null) {
-      return labels(cached, kind);
-    }
-    LabelSums sums = new LabelSums(kind);
-    local.forEach(sums::add);
-    return sums;
+    return local == null ? labels(cached, kind) : LabelSums.of(local, kind);
   }
 
   /** Sums the labels of any rows; a Spark job. */
@@ -188,11 +169,6 @@ public final class ValidationRows implements AutoCloseable {
       throw new IllegalStateException("interrupted while reading weights for validation", e);
     }
     return sums;
-  }
-
-  @Override
-  public void close() {
-    cached.unpersist(false);
   }
 
   @FunctionalInterface

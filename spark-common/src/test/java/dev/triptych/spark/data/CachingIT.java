@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.plan.DataSummary;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.Set;
@@ -22,13 +23,15 @@ class CachingIT {
                 unused -> {
                   throw new IllegalStateException("unreadable");
                 });
-    // So many stored values make materialized() fill its cache at once.
-    TrainingData data = TrainingData.of(unreadable, 3, new long[] {10}, 1L << 30, 1);
+    TrainingData data = TrainingData.of(unreadable, 3, new long[] {10}, 30, 1);
     data.unpersist();
     Set<Integer> before = Set.copyOf(spark.getPersistentRDDs().keySet());
     for (Runnable copy :
         List.<Runnable>of(
-            () -> data.copy(block -> block), data::copyInColumnOrder, data::materialized)) {
+            () -> data.replacedBy(block -> block, DataSummary.Statistics.NONE),
+            () -> data.rows.filledCopy(1),
+            // So large a copy is filled at once.
+            () -> data.rows.replaceStorage(1L << 33))) {
       assertThatThrownBy(copy::run).hasMessageContaining("unreadable");
       assertThat(spark.getPersistentRDDs().keySet()).isSubsetOf(before);
     }

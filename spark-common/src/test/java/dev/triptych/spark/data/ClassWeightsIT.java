@@ -10,6 +10,7 @@ import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.DataSummary;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ class ClassWeightsIT {
       }
     }
     TrainingData data = load(blocks);
-    TrainingData weighted = ClassWeights.parse("0=1,1=3", LabelKind.BINARY, null).weigh(data);
+    TrainingData weighted = weigh(data, "0=1,1=3", LabelKind.BINARY);
     assertThat(value(objective, weighted.blocks().collect()))
         .isCloseTo(value(objective, List.of(ExampleBlock.concat(repeated))), within(1e-14))
         .isNotCloseTo(value(objective, blocks), within(1e-3));
@@ -47,7 +48,7 @@ class ClassWeightsIT {
   @Test
   void balancedClassesHaveTheSameShareOfTheLossAndWeightsWithMeanOne() {
     TrainingData data = load(GeneratedData.logistic(2, 200, FEATURES, 5));
-    TrainingData weighted = ClassWeights.parse("balanced", LabelKind.BINARY, null).weigh(data);
+    TrainingData weighted = weigh(data, "balanced", LabelKind.BINARY);
     double positive = 0;
     double negative = 0;
     for (ExampleBlock block : weighted.blocks().collect()) {
@@ -67,7 +68,7 @@ class ClassWeightsIT {
   @Test
   void aClassThatDoesNotOccurIsRefused() {
     TrainingData data = load(GeneratedData.logistic(2, 20, FEATURES, 5));
-    assertThatThrownBy(() -> ClassWeights.parse("7=2", LabelKind.CLASS, null).weigh(data))
+    assertThatThrownBy(() -> weigh(data, "7=2", LabelKind.CLASS))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("--class-weights: no example has the label 7");
     data.blocks().unpersist();
@@ -90,6 +91,11 @@ class ClassWeightsIT {
     assertThatThrownBy(() -> ClassWeights.parse(text, kind, null))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining(why);
+  }
+
+  private static TrainingData weigh(TrainingData data, String weights, LabelKind kind) {
+    return data.replacedBy(
+        ClassWeights.parse(weights, kind, null).weighing(data), DataSummary.Statistics.NONE);
   }
 
   private static TrainingData load(List<ExampleBlock> blocks) {

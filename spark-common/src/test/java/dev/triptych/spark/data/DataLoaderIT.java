@@ -10,6 +10,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.plan.Layout;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -110,11 +111,12 @@ class DataLoaderIT {
     Path file = write("all.libsvm", numberedLines(100));
     DataDistribution dealt = DataDistribution.parse(distribution);
     TrainingData real = load(file, real(9).withDistribution(dealt));
-    TrainingData simulated = load(file, real(2).withDistribution(dealt)).gathered(9);
+    TrainingData simulated =
+        load(file, real(2).withDistribution(dealt)).gathered(Layout.given(9, false, ""), false);
     assertThat(simulated.blocks().collect().stream().map(DataLoaderIT::rows))
         .isEqualTo(real.blocks().collect().stream().map(DataLoaderIT::rows).toList());
     assertThat(simulated.rowsPerWorker()).isEqualTo(real.rowsPerWorker());
-    assertThatThrownBy(() -> simulated.gathered(101))
+    assertThatThrownBy(() -> simulated.gathered(Layout.given(101, false, ""), false))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("100 examples, got 101");
   }
@@ -235,9 +237,7 @@ class DataLoaderIT {
   void whatSparkCanReadIsReadInTheSameWay() throws IOException {
     Dataset<Row> table = spark.sql("SELECT 1 label, 3 x, 4.5 y UNION ALL SELECT 0, 5, 0");
     table.createOrReplaceTempView("made");
-    List<TrainingData> read =
-        new ArrayList<>(
-            List.of(DataLoader.load(table, binary(1)), load(Path.of("table:made"), binary(1))));
+    List<TrainingData> read = new ArrayList<>(List.of(load(Path.of("table:made"), binary(1))));
     for (String format : List.of("orc", "json", "csv", "parquet")) {
       Path folder = dir.resolve(format + " files");
       table.write().format(format).option("header", true).save(folder.toString());

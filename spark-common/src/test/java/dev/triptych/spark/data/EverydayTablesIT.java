@@ -53,7 +53,7 @@ class EverydayTablesIT {
                     + " b"
                     + i / 10
                     + (i == 50 ? "\n\"" : "\""));
-    LoadedInput input = InputFolder.loader().load(file, null);
+    InputFolder.Loaded input = InputFolder.load(InputFolder.loader(), file, null);
     assertThat(input.data().numRows()).isEqualTo(100);
     assertThat(input.schema().features())
         .extracting(each -> each.name() + " " + each.kind())
@@ -66,8 +66,9 @@ class EverydayTablesIT {
         InputFolder.loader(
             LabelKind.REAL, ReadOptions.DETECT, ColumnOptions.ofLabel(null), new Holdout(0.2, 1));
 
-    LoadedInput input =
-        loader.load(write("label,at", i -> i + "," + (1_700_000_000 + 3600 * i)), null);
+    InputFolder.Loaded input =
+        InputFolder.load(
+            loader, write("label,at", i -> i + "," + (1_700_000_000 + 3600 * i)), null);
 
     assertThat(InputFolder.rows(input.data().test()))
         .hasSize(20)

@@ -30,7 +30,7 @@ class FeatureSamplesIT {
         Input.of(
             spark.parallelize(List.of(0, 1, 2, 3), numPartitions).map(FeatureSamplesIT::block));
     try (PackedRows rows = PackedRows.read(input, false)) {
-      return FeatureSamples.count(rows, NUM_FEATURES).counts();
+      return FeatureSums.touched(rows.byCore(), NUM_FEATURES).counts();
     }
   }
 

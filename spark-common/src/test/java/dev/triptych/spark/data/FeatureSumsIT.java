@@ -58,7 +58,8 @@ class FeatureSumsIT {
             FeatureStatistics::merge,
             bytesEach);
 
-    FeatureStatistics byRange = RowSummary.of(data, FEATURES, Statistics.SCALES, false).features;
+    FeatureStatistics byRange =
+        RowSummary.of(data, FEATURES, Statistics.SCALES, false).profile().features();
 
     assertThat(byRange.count(FEATURES - 1)).isEqualTo((long) numWorkers * ROWS);
     assertThat(

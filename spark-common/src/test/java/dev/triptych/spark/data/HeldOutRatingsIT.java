@@ -25,7 +25,7 @@ class HeldOutRatingsIT {
                     .selectExpr("id % 1000 AS user", "id div 1000 AS item", "1 AS rating"));
         RatingMatrix matrix = new RatingMatrix(table, layout, 1)) {
       JavaRDD<ExampleBlock> blocks = matrix.byUser();
-      SummarizedData.Split split = matrix.forWorkers(layout).holdOutRatings(1000, 1);
+      PreparedRows.Split split = PreparedRows.holdOutRatings(matrix.forWorkers(layout), 1000, 1);
 
       assertThat(blocks.getNumPartitions()).isEqualTo(4);
       assertThat(split.validation().getNumPartitions()).isEqualTo(2);

@@ -10,7 +10,6 @@ import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
-import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,7 +51,7 @@ class InMemoryShuffleIT {
                     .parallelize(IntStream.range(0, 12).boxed().toList(), 5)
                     .map(InMemoryShuffleIT::block))
             .blocks();
-    InputIndex index = InputIndex.scan(input, false, IteratorUtils::size, count -> {});
+    InputIndex index = InputIndex.scan(input, false, null);
     WorkerShuffle shape = new WorkerShuffle(new EvenRanges(index.numRows(), 2), 3, false, 8, dense);
     BlockTransform transform = block -> block.scaleWeights(0.5);
 
@@ -62,7 +61,7 @@ class InMemoryShuffleIT {
             hashes(
                 shape.throughFiles(input, index, LoadOptions.of(2, 9, LabelKind.REAL), transform),
                 shape));
-    InputIndex byLabel = InputIndex.scan(input, true, IteratorUtils::size, count -> {});
+    InputIndex byLabel = InputIndex.scan(input, true, null);
     assertThatThrownBy(() -> InMemoryShuffle.apply(input, byLabel, shape, 9, transform))
         .hasMessageContaining("numbered by label");
   }

@@ -5,7 +5,9 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ColumnOptions;
+import dev.triptych.spark.table.InputSchema;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -44,16 +45,25 @@ record InputFolder(Path folder) {
         columns,
         holdout,
         new InputNotes(),
-        LoadPlan.COMPLETE);
+        RowLimit.NONE);
   }
 
   static InputLoader loader() {
     return loader(LabelKind.BINARY, ReadOptions.DETECT, ColumnOptions.ofLabel(null), null);
   }
 
-  static LoadedInput load(InputLoader loader, Path training, Path test) {
-    return loader.load(
-        DataSource.of(training.toString()), test == null ? null : DataSource.of(test.toString()));
+  record Loaded(TrainingData data, InputSchema schema) {}
+
+  static Loaded load(InputLoader loader, Path training, Path test) {
+    return load(
+        loader,
+        DataSource.of(training.toString()),
+        test == null ? null : DataSource.of(test.toString()));
+  }
+
+  static Loaded load(InputLoader loader, DataSource training, DataSource test) {
+    ParsedInput parsed = loader.read(training, test, null);
+    return new Loaded(parsed.load(), parsed.schema());
   }
 
   static List<String> rows(Path file) {
@@ -80,11 +90,8 @@ record InputFolder(Path folder) {
 
   /** Loads all ratings of a file. */
   static Ratings ratings(Path file, int numWorkers) {
-    return Objects.requireNonNull(
-        InputLoader.withDefaults(
-                SparkSessions.local(),
-                LoadOptions.of(numWorkers, 7, LabelKind.REAL),
-                loader -> loader.loadRatings(DataSource.of(file.toString()), 0))
-            .ratings());
+    return loader(LabelKind.REAL, ReadOptions.DETECT, ColumnOptions.ofNumbers(null), null)
+        .openRatings(DataSource.of(file.toString()), null, false)
+        .asRows(LoadOptions.of(numWorkers, 7, LabelKind.REAL), 0);
   }
 }

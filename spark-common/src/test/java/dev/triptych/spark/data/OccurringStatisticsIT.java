@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.data.OccurringFeatures;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
@@ -52,7 +51,7 @@ class OccurringStatisticsIT {
         .isFalse();
 
     OccurringFeatures found =
-        OccurringStatistics.of(
+        OccurringFeatures.of(
             WorkerBlocks.of(spark.parallelize(blocks, 4), new long[] {ROWS, ROWS, ROWS, ROWS}),
             FEATURES,
             4L * ROWS * VALUES_PER_ROW);

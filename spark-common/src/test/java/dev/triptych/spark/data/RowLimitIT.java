@@ -56,7 +56,7 @@ class RowLimitIT {
             ColumnOptions.ofLabel(null),
             null,
             notes,
-            new LoadPlan(null, 1, 0, false, new RowLimit(maxValues, maxScan, 1), null, false));
+            new RowLimit(maxValues, maxScan, 1));
     TrainingData data = InputFolder.load(loader, file, null).data();
     ExampleBlock rows = ExampleBlock.concat(data.collectByWorker());
     data.unpersist();

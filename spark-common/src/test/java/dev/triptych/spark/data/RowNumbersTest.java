@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.apache.commons.collections4.IteratorUtils;
 import org.junit.jupiter.api.Test;
 
 class RowNumbersTest {
@@ -26,11 +25,8 @@ class RowNumbersTest {
     for (int[] order : new int[][] {{0, 4, 4, 8, 4, 12}, {12, 4, 8, 4, 0, 4}}) {
       ExampleBlock block = rows(0, 13).pick(order);
       InputBlock.Summary summary =
-          new PartitionScan<>(
-                  List.of(InputBlock.of(block, RowIdentity.CONTENT)).iterator(),
-                  true,
-                  false,
-                  IteratorUtils::size)
+          new PartitionScan(
+                  List.of(InputBlock.of(block, RowIdentity.CONTENT)).iterator(), true, false, null)
               .splits.get(0);
       RowNumbers numbers = RowNumbers.inHashOrder(summary, List.of(block).iterator());
       numberings.add(

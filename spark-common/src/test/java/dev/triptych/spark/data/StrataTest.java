@@ -31,15 +31,13 @@ class StrataTest {
                                 .mapToDouble(weight)
                                 .toArray()))
             .toList();
-    PartitionLabels labels =
-        new PartitionLabels(
-            LabelKind.CLASS,
-            blocks.stream().map(block -> new LabelSums(LabelKind.CLASS).add(block)).toList());
+    List<LabelSums> labels =
+        blocks.stream().map(block -> new LabelSums(LabelKind.CLASS).add(block)).toList();
     long[] rows = new long[numPartitions];
     Arrays.fill(rows, ROWS);
     Strata strata = Strata.of(labels, rows, Arrays.stream(rows).map(n -> n / 5).toArray());
 
-    long[] counts = new long[labels.total().numClasses()];
+    long[] counts = new long[labels.stream().mapToInt(LabelSums::numClasses).max().orElseThrow()];
     for (int p = 0; p < numPartitions; p++) {
       ExampleBlock block = blocks.get(p);
       IndexPermutation order = new IndexPermutation(ROWS, p);

@@ -91,7 +91,7 @@ class TableEncodingIT {
 
   @Test
   void hashesManyValuesAndDropsIdentifiers() throws IOException {
-    LoadedInput input =
+    InputFolder.Loaded input =
         load(
             loader(),
             files.write("f.csv", "label,site,name", 3000, i -> i % 2 + ",s" + i % 1500 + ",n" + i),
@@ -161,7 +161,7 @@ class TableEncodingIT {
         .createOrReplaceTempView("changing");
     int numCaches = spark.sparkContext().getPersistentRDDs().size();
 
-    TrainingData data = holdingOut().load(DataSource.of("table:changing"), null).data();
+    TrainingData data = load(holdingOut(), DataSource.of("table:changing"), null).data();
 
     assertThat(rows(data.test()))
         .hasSizeBetween(40, 80)
@@ -179,7 +179,7 @@ class TableEncodingIT {
             .selectExpr("id % 2 * 2 - 1 AS label", "id + 0.5 AS x");
     table.createOrReplaceTempView("stable");
 
-    TrainingData data = holdingOut().load(DataSource.of("table:stable"), null).data();
+    TrainingData data = load(holdingOut(), DataSource.of("table:stable"), null).data();
 
     assertThat(rows(data.test()))
         .containsExactlyInAnyOrderElementsOf(

@@ -65,9 +65,9 @@ class TableFoldersIT {
 
     for (ThrowingCallable use :
         List.<ThrowingCallable>of(
-            () -> loader.load(table, null),
-            () -> loader.load(DataSource.of(parquet.toString()), table),
-            () -> loader.loadRatings(table, 0),
+            () -> InputFolder.load(loader, table, null),
+            () -> InputFolder.load(loader, DataSource.of(parquet.toString()), table),
+            () -> loader.openRatings(table, null, false),
             () ->
                 InputLoader.openForPrediction(
                     loader.spark(),

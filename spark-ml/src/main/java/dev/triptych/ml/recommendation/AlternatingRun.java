@@ -236,7 +236,7 @@ final class AlternatingRun implements Training {
                 : saving.withPlan(Checkpoints.origin(spark.applicationId(), settings.numWorkers())),
             resumeFrom,
             plan,
-            () -> matrix.forWorkers(ratings.layout).data(),
+            () -> matrix.forWorkers(ratings.layout),
             settings.seed(),
             spark);
     result =

@@ -21,7 +21,6 @@ import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.Scale;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
 import java.util.Arrays;
@@ -46,7 +45,7 @@ final class RatingBatch implements LearnerBatch {
   // Of the columns of the data as it was read, and of those of the statistics.
   private long[] readKeys = {};
   private long[] keys = {};
-  private @Nullable SummarizedData data;
+  private @Nullable TrainingData data;
   private @Nullable DatasetStatistics statistics;
 
   private RatingBatch(ALS als, Dataset<?> dataset) {
@@ -91,8 +90,7 @@ final class RatingBatch implements LearnerBatch {
     DataProfile profile = new DataProfile(1);
     if (numRows > 0) {
       Ratings ratings = Ratings.load(table, null, options(numRows));
-      data = SummarizedData.of(ratings.data(), "ratings");
-      data = data.profiled(DataSummary.Statistics.ALL);
+      data = ratings.data().asGiven("ratings").profiled(DataSummary.Statistics.ALL);
       profile = Objects.requireNonNull(data.summary().profile());
       keys =
           LongStream.concat(
@@ -114,7 +112,7 @@ final class RatingBatch implements LearnerBatch {
 
   @Override
   public JavaRDD<ExampleBlock> blocks() {
-    return Objects.requireNonNull(data).data().blocks();
+    return Objects.requireNonNull(data).blocks();
   }
 
   @Override
@@ -138,8 +136,8 @@ final class RatingBatch implements LearnerBatch {
   }
 
   @Override
-  public SummarizedData assign(Request request, Model model, ExampleBlock replayed) {
-    TrainingData read = Objects.requireNonNull(data).data();
+  public TrainingData assign(Request request, Model model, ExampleBlock replayed) {
+    TrainingData read = Objects.requireNonNull(data);
     if (replayed.numRows() == 0 && Arrays.equals(keys, readKeys)) {
       return data;
     }
@@ -158,7 +156,7 @@ final class RatingBatch implements LearnerBatch {
             .union(LearnerBatch.distributed(replayed, spark))
             .map(block -> block.scaleWeights(scale));
     LoadOptions options = options(labels.numRows()).withNumFeatures(width).withScale(Scale.NONE);
-    data = SummarizedData.of(DataLoader.fromRdd(all, options), "ratings");
+    data = DataLoader.fromRdd(all, options).asGiven("ratings");
     read.unpersist();
     return data.profiled(DataSummary.Statistics.ALL);
   }
@@ -178,7 +176,7 @@ final class RatingBatch implements LearnerBatch {
   @Override
   public void close() {
     if (data != null) {
-      data.data().unpersist();
+      data.unpersist();
     }
   }
 }

@@ -24,7 +24,6 @@ import dev.triptych.ml.settings.Keys;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
@@ -217,20 +216,14 @@ final class RatingFits implements AutoCloseable {
             als.getRank(),
             biases.value(),
             FactorizationMachine.INITIAL_SCALE_FOR_RATINGS * Math.sqrt(unit.value()));
-    TrainingData rows =
-        TrainingData.of(
-            data.blocks(),
-            data.numFeatures(),
-            data.rowsPerWorker(),
-            data.numStored(),
-            data.meanSquaredNorm());
+    TrainingData rows = data.withTest(null);
     Objective objective = new Objective(model, als.getRegParam() / (double) data.numRows());
     return training.solver(
         new TrainingProblem(
             initial == null
                 ? objective
                 : objective.startingFrom(initial.start(model, als.getSeed(), ratings)),
-            unused -> SummarizedData.of(rows, "ratings"),
+            unused -> rows.asGiven("ratings"),
             null,
             data::test,
             training.generalization(model, unit.decay(als.getRegParam())),

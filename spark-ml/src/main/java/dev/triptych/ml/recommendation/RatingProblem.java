@@ -29,7 +29,7 @@ import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.AlternatingLeastSquares;
 import dev.triptych.sync.AlternatingTrainer;
 import java.util.ArrayList;
@@ -237,7 +237,7 @@ public final class RatingProblem implements TrainingProblem.OwnSolver, AutoClose
   }
 
   /** The comparison of an estimator asks for another layout than its params. */
-  private SummarizedData rows(Request asked) {
+  private TrainingData rows(Request asked) {
     if (!asked.equals(request)) {
       layOut(asked, layout.workers());
     }

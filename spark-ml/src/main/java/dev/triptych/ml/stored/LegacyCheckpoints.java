@@ -11,7 +11,7 @@ import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.data.BlockTransform;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.TrainingData;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Map;
@@ -34,12 +34,12 @@ import org.jspecify.annotations.Nullable;
 public record LegacyCheckpoints(
     Map<String, String> manifest,
     Objective objective,
-    SummarizedData input,
+    TrainingData input,
     double @Nullable [] factors,
     int @Nullable [] features) {
 
   /** The weights of a checkpoint refer to these rows after this transform. */
-  public record Match(SummarizedData rows, FeatureTransform transform) {}
+  public record Match(TrainingData rows, FeatureTransform transform) {}
 
   /**
    * The weights of the objective, and the epochs that led to them.
@@ -76,11 +76,11 @@ public record LegacyCheckpoints(
         return new Match(input, transform);
       }
     }
-    SummarizedData rows =
+    TrainingData rows =
         input.transformed(
             FeatureTransform.of(
                 new FeatureTransform.Recipe(true, false, false), objective, factors, profile));
-    double[] scale = LegacyScaling.ofLinearModel(objective, rows.data());
+    double[] scale = LegacyScaling.ofLinearModel(objective, rows);
     FeatureTransform scaled = scale == null ? null : FeatureTransform.scaledBy(scale, objective);
     return scaled != null && matches(rows, scaled) ? new Match(rows, scaled) : null;
   }
@@ -95,7 +95,7 @@ public record LegacyCheckpoints(
     FeatureTransform transform =
         found != null
             ? found.transform
-            : FeatureTransform.scaledBy(LegacyScaling.ofRatings(input.data()), objective);
+            : FeatureTransform.scaledBy(LegacyScaling.ofRatings(input), objective);
     Model stored = storedModel();
     Map<String, String> expected = Fingerprint.of(transform.objective().withModel(stored));
     expected.put("data", checksum(input, transform));
@@ -110,7 +110,7 @@ public record LegacyCheckpoints(
                 .toArray();
     return new Start(
         transform.originalWeights(ofColumns),
-        LegacyWeights.epochs(saved.manifest(), input.data()),
+        LegacyWeights.epochs(saved.manifest(), input),
         found == null);
   }
 
@@ -127,15 +127,15 @@ public record LegacyCheckpoints(
     return model.withNumFeatures(Math.max(numNeeded, model.numFeatures() + numAbsent));
   }
 
-  private boolean matches(SummarizedData rows, FeatureTransform transform) {
+  private boolean matches(TrainingData rows, FeatureTransform transform) {
     return checksum(rows, transform).equals(manifest.get("data"));
   }
 
-  private String checksum(SummarizedData rows, FeatureTransform transform) {
+  private String checksum(TrainingData rows, FeatureTransform transform) {
     int[] featureOf = features;
     int width = storedModel().numFeatures();
     BlockTransform stored = block -> featureOf == null ? block : block.renumbered(featureOf, width);
     return Fingerprint.ofRows(
-        rows.transformed(transform).data(), stored, manifest.containsKey("sync-algorithm"));
+        rows.transformed(transform), stored, manifest.containsKey("sync-algorithm"));
   }
 }

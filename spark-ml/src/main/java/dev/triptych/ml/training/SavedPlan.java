@@ -18,7 +18,6 @@ import dev.triptych.core.training.LocalSteps;
 import dev.triptych.ml.stored.LegacyCheckpoints;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
-import dev.triptych.spark.data.SummarizedData;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.sync.SyncSettings;
@@ -50,7 +49,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
   private static final String RESCALES = "plan-rescales-weights";
 
   /** The weights of a checkpoint refer to these rows after this transform. */
-  record Variables(SummarizedData rows, FeatureTransform transform) {}
+  record Variables(TrainingData rows, FeatureTransform transform) {}
 
   /** Returns the folder in which the refinement of a run has its checkpoints. */
   private static String refinementFolder(String directory) {
@@ -75,7 +74,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
       ModeRunner mode,
       Generalization asked,
       Objective objective,
-      SummarizedData rows,
+      TrainingData rows,
       double @Nullable [] factors,
       int @Nullable [] features) {
     if (isRefinement || !LegacyCheckpoints.isSuperseded(manifest, asked)) {
@@ -85,7 +84,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
         new LegacyCheckpoints(manifest, objective, rows, factors, features)
             .start(
                 Objects.requireNonNull(mode.resumeFolder()),
-                HadoopConf.of(rows.data().blocks().context()));
+                HadoopConf.of(rows.blocks().context()));
     // Sums with a binary fraction are exact, so a later resume finds the same remainder.
     double earlier = Math.rint(found.epochs() * 1024) / 1024;
     Map<String, String> kept = new HashMap<>(inherited());
@@ -131,7 +130,7 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
 
   /** Returns the variables of the trainer's state, or null if the planner may choose them. */
   @Nullable Variables variables(
-      Objective objective, SummarizedData rows, double @Nullable [] factors) {
+      Objective objective, TrainingData rows, double @Nullable [] factors) {
     FeatureTransform.Recipe recipe = recipe();
     if (recipe == null) {
       LegacyCheckpoints.Match match =

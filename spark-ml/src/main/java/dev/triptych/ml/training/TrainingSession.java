@@ -5,7 +5,6 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.Choice;
@@ -27,13 +26,10 @@ import dev.triptych.ml.settings.Architecture;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.spark.cluster.TaskSlots;
-import dev.triptych.spark.data.ColumnPartitions;
-import dev.triptych.spark.data.PartitionLabels;
-import dev.triptych.spark.data.SummarizedData;
+import dev.triptych.spark.data.PreparedRows;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.files.HadoopConf;
-import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.sync.ModelParallelTrainer;
 import dev.triptych.sync.SyncSettings;
@@ -64,15 +60,15 @@ public final class TrainingSession implements AutoCloseable {
   private final double @Nullable [] factors;
   private final long seed;
   private final Map<List<?>, Prepared> prepared = new HashMap<>();
-  private final Map<ColumnPartitions.Request, ColumnPartitions> columns = new HashMap<>();
+
   private final Map<List<?>, ValidationRows> heldOut = new HashMap<>();
-  private SummarizedData input;
+  private final PreparedRows caches;
   private @Nullable JavaRDD<ExampleBlock> givenValidation;
   private @Nullable JavaRDD<ExampleBlock> tracedTest;
-  private @Nullable PartitionLabels labels;
+
   private @Nullable Resources simulated;
   private int @Nullable [] features;
-  private boolean ownsInput;
+
   private boolean hasTrainedStart;
   private List<Decision> earlier = List.of();
 
@@ -80,7 +76,7 @@ public final class TrainingSession implements AutoCloseable {
 
   /** Creates a session; runs no Spark job. The seed is that of tuning. */
   public TrainingSession(Objective objective, TrainingData data, long seed) {
-    this(objective, SummarizedData.of(data, "as loaded"), null, seed);
+    this(objective, data.asGiven("as loaded"), null, seed);
   }
 
   /**
@@ -89,9 +85,9 @@ public final class TrainingSession implements AutoCloseable {
    * @param factors null, or by feature: the objective refers to the values times these
    */
   public TrainingSession(
-      Objective objective, SummarizedData input, double @Nullable [] factors, long seed) {
+      Objective objective, TrainingData input, double @Nullable [] factors, long seed) {
     this.objective = objective;
-    this.input = input;
+    this.caches = new PreparedRows(input, objective.model(), seed);
     this.factors = factors;
     this.seed = seed;
   }
@@ -138,7 +134,7 @@ public final class TrainingSession implements AutoCloseable {
    * @param settings their steps are ignored, and so are their epochs unless the run is timed
    */
   public PlannedRun plan(Request given, ModeRunner method, RunSettings settings) {
-    Layout layout = input.summary().layout();
+    Layout layout = caches.input().summary().layout();
     if (layout.replicas() == null) {
       return planFor(given, method, settings);
     }
@@ -152,8 +148,8 @@ public final class TrainingSession implements AutoCloseable {
   private PlannedRun planFor(Request given, ModeRunner method, RunSettings settings) {
     method.check(settings.numWorkers());
     int numWeights = objective.model().numParameters();
-    input = input.profiled(given.statistics(numWeights));
-    SparkContext spark = input.data().blocks().context();
+    caches.profile(given.statistics(numWeights));
+    SparkContext spark = caches.input().blocks().context();
     Configuration hadoop = HadoopConf.of(spark);
     ModeRunner mode = method.resumingIfSaved(hadoop);
     SavedPlan saved = savedPlan(given, mode, hadoop);
@@ -163,27 +159,21 @@ public final class TrainingSession implements AutoCloseable {
     if (safeguards.heldOut().value() > 0 && saved.mayStratify() && kind.hasFeaturesAndLabels()) {
       safeguards =
           safeguards.stratified(
-              labels(given).total().minoritySize(),
-              input.data().numRows(),
-              input.data().numStored());
+              caches.labels(given.isTimed()).minoritySize(),
+              caches.input().numRows(),
+              caches.input().numStored());
     }
     Request request = safeguards.request();
     long numHeldOut = safeguards.heldOut().value();
-    SummarizedData.Split split =
-        numHeldOut == 0
-            ? null
-            : kind.hasExampleInEachValue()
-                ? input.holdOutRatings(numHeldOut, seed)
-                : input.holdOut(
-                    numHeldOut, safeguards.isStratified() ? labels(request) : null, seed);
-    Variables variables = variables(safeguards, saved, split == null ? input : split.training());
+    PreparedRows.Split split = caches.holdOut(numHeldOut, safeguards.isStratified());
+    Variables variables = variables(safeguards, saved, split.training());
     if (hasTrainedStart || saved.start() != null) {
       variables = new Variables(variables.rows, variables.preparation.withTrainedStart());
     }
     // Before the preparation releases the cache that held-out rows come from.
     ValidationRows validation =
         validationRows(
-            split != null
+            numHeldOut > 0
                 ? split.validation()
                 : request.generalization().hasValidationRows() ? givenValidation : null,
             variables.preparation,
@@ -222,37 +212,19 @@ public final class TrainingSession implements AutoCloseable {
 
   private Safeguards safeguards(Request request) {
     return Planner.safeguards(
-        request, objective.model(), input.data().numRows(), input.data().numStored());
+        request, objective.model(), caches.input().numRows(), caches.input().numStored());
   }
 
   private SavedPlan savedPlan(Request given, ModeRunner mode, Configuration hadoop) {
     SavedPlan saved = SavedPlan.read(mode, hadoop);
-    saved.checkReplicas(input.summary().layout());
+    saved.checkReplicas(caches.input().summary().layout());
     Generalization asked = safeguards(given).request().generalization();
-    return saved.continuable(mode, asked, objective, input, factors, features);
+    return saved.continuable(mode, asked, objective, caches.input(), factors, features);
   }
 
-  /**
-   * A split reads the rows twice more, so a fit first replaces the given cache by shuffled rows.
-   */
-  private PartitionLabels labels(Request request) {
-    if (labels == null) {
-      SummarizedData source = input;
-      input = request.isTimed() ? source : source.cachingShuffle();
-      ownsInput = input.uncachedBytes() < source.uncachedBytes();
-      labels =
-          ReadFailure.unwrapped(
-              () -> PartitionLabels.of(input.data(), objective.model().labelKind()));
-      if (ownsInput) {
-        source.data().blocks().unpersist(false);
-      }
-    }
-    return labels;
-  }
+  private record Variables(TrainingData rows, Preparation preparation) {}
 
-  private record Variables(SummarizedData rows, Preparation preparation) {}
-
-  private Variables variables(Safeguards safeguards, SavedPlan saved, SummarizedData rows) {
+  private Variables variables(Safeguards safeguards, SavedPlan saved, TrainingData rows) {
     Request request = safeguards.request();
     double[] start = saved.start();
     Objective minimized =
@@ -289,35 +261,22 @@ public final class TrainingSession implements AutoCloseable {
     FeatureTransform transform = preparation.transform().value();
     return heldOut.computeIfAbsent(
         Arrays.asList(source, transform.recipe()),
-        key -> {
-          Shared<FeatureTransform.Rows> change =
-              new Shared<>(blocks.context(), transform.rows(), input.data().numFeatures());
-          Model model = objective.model();
-          JavaRDD<ExampleBlock> rows =
-              blocks.map(
-                  block -> ModelFamily.of(model).rows().forValidation(change.get().apply(block)));
-          return ReadFailure.unwrapped(() -> ValidationRows.load(rows));
-        });
+        key -> ReadFailure.unwrapped(() -> ValidationRows.of(caches.heldOut(blocks, transform))));
   }
 
-  private Prepared prepare(Request request, SummarizedData rows, Preparation preparation) {
+  private Prepared prepare(Request request, TrainingData rows, Preparation preparation) {
     FeatureTransform transform = preparation.transform().value();
     boolean isTimed = request.isTimed();
     boolean withSample =
-        isTimed
-            || (request.needsSample() && !(request.method().isLbfgs() && rows.data().isInPlace()));
+        isTimed || (request.needsSample() && !(request.method().isLbfgs() && rows.isInPlace()));
     return prepared.computeIfAbsent(
-        Arrays.asList(transform.recipe(), preparation.storage(), withSample, rows.data().numRows()),
+        Arrays.asList(transform.recipe(), preparation.storage(), withSample, rows.numRows()),
         key -> {
-          SummarizedData cached =
-              ReadFailure.unwrapped(() -> rows.prepared(preparation, withSample, !isTimed));
+          TrainingData cached = caches.prepare(rows, preparation, withSample, isTimed);
           return new Prepared(
-              cached.data(),
+              cached,
               new Workload(
-                  transform.objective(),
-                  cached.summary(),
-                  seed,
-                  cached.data()::maxInverseFrequency));
+                  transform.objective(), cached.summary(), seed, cached::maxInverseFrequency));
         });
   }
 
@@ -332,8 +291,8 @@ public final class TrainingSession implements AutoCloseable {
                     .with(Keys.SYNC_ALGORITHM, SyncSettings.Algorithm.SGD)
                     .without(Keys.PARALLELISM))
             .request(Set.of(Request.Option.TIMED), Generalization.NONE, null, null, 0);
-    input = input.profiled(request.statistics(objective.model().numParameters()));
-    return Planner.prepare(request, objective, factors, input.summary())
+    caches.profile(request.statistics(objective.model().numParameters()));
+    return Planner.prepare(request, objective, factors, caches.input().summary())
         .transform()
         .value()
         .original();
@@ -341,24 +300,12 @@ public final class TrainingSession implements AutoCloseable {
 
   /** Returns a trainer that partitions the columns once for all runs of this session. */
   public ModelParallelTrainer modelParallelTrainer(@Nullable Consumer<SparseWeights> sink) {
-    return new ModelParallelTrainer(
-        request -> columns.computeIfAbsent(request, ColumnPartitions::new), sink);
+    return new ModelParallelTrainer(caches::columns, sink);
   }
 
   /** Unpersists the copies of the data that this session made. */
   @Override
   public void close() {
-    for (Prepared each : prepared.values()) {
-      if (each.data.blocks().rdd() != input.data().blocks().rdd()) {
-        each.data.blocks().unpersist(false);
-        each.data.compact().unpersist(false);
-      }
-    }
-    if (ownsInput) {
-      input.data().blocks().unpersist(false);
-      input.data().compact().unpersist(false);
-    }
-    heldOut.values().forEach(ValidationRows::close);
-    columns.values().forEach(ColumnPartitions::close);
+    caches.close();
   }
 }

@@ -1,0 +1,218 @@
+package dev.triptych.spark.data;
+
+import dev.triptych.core.conditioning.DataProfile;
+import dev.triptych.core.conditioning.FeatureTransform;
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.RatingRows;
+import dev.triptych.core.data.RatingSplit;
+import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.plan.Preparation;
+import dev.triptych.spark.rdd.Shared;
+import dev.triptych.spark.read.ReadFailure;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.storage.StorageLevel;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes assigned rows to the form in which runs read them: summarizes, splits, transforms and
+ * caches them. It owns every cache that this fills. Internal; not thread-safe.
+ *
+ * <p>A copy may replace the input's cache, unless its caller {@code keepsInput} for other runs.
+ */
+public final class PreparedRows implements AutoCloseable {
+  /** Typical bytes per stored value in column order. */
+  private static final int COLUMN_ORDER_BYTES = 3;
+
+  private final Model model;
+  private final long seed;
+  private final List<Runnable> releases = new ArrayList<>();
+  private final Map<ColumnPartitions.Request, ColumnPartitions> columns = new HashMap<>();
+  private TrainingData input;
+  private @Nullable List<LabelSums> labels;
+
+  /** The training rows and any validation rows of a split; neither is cached yet. */
+  public record Split(TrainingData training, @Nullable JavaRDD<ExampleBlock> validation) {}
+
+  /** Runs no Spark job. The seed chooses the held-out rows. */
+  public PreparedRows(TrainingData input, Model model, long seed) {
+    this.input = input;
+    this.model = model;
+    this.seed = seed;
+  }
+
+  /** Returns all rows, with what is known about them so far. */
+  public TrainingData input() {
+    return input;
+  }
+
+  /** Collects the input's profile in a Spark job, unless it has one. */
+  public void profile(DataSummary.Statistics wanted) {
+    input = input.profiled(wanted);
+  }
+
+  /** Sums the labels in a Spark job, after which a split can be stratified. */
+  public LabelSums labels(boolean keepsInput) {
+    if (labels == null) {
+      WorkerBlocks source = input.rows;
+      // A split reads the rows twice more, which must not repeat a shuffle.
+      boolean cachesShuffle = !keepsInput && source.uncachedBytes > 0 && !input.isInPlace();
+      if (cachesShuffle) {
+        input = owned(input.with(source.copy(source.uncachedBytes)));
+      }
+      labels = ReadFailure.unwrapped(() -> Strata.labels(input.rows, model.labelKind()));
+      if (cachesShuffle) {
+        source.release();
+      }
+    }
+    return labels.stream().reduce(new LabelSums(model.labelKind()), LabelSums::merge);
+  }
+
+  /**
+   * Holds out about this many examples, which may be none; runs no job.
+   *
+   * @param isStratified whether each class gives an equal share, according to the {@link #labels}
+   */
+  public Split holdOut(long count, boolean isStratified) {
+    if (count == 0) {
+      return new Split(input, null);
+    } else if (ModelFamily.of(model).rows().hasExampleInEachValue()) {
+      return holdOutRatings(input, count, seed);
+    }
+    RowSplit split =
+        RowSplit.of(
+            input.rows.layout, count, isStratified ? Objects.requireNonNull(labels) : null, seed);
+    WorkerBlocks rest = split.part(input.rows, false);
+    long numRows = Arrays.stream(rest.layout.rowsPerPartition()).sum();
+    long numStored =
+        Math.round((double) input.numStored() * (double) numRows / (double) input.numRows());
+    return new Split(remaining(input, rest, numStored), split.part(input.rows, true).byWorker);
+  }
+
+  /** Holds out single ratings of {@link RatingRows}, whose rows all remain. */
+  static Split holdOutRatings(TrainingData all, long count, long seed) {
+    RatingSplit split =
+        RatingSplit.of((double) count / (double) all.numStored(), (int) all.numRows(), seed);
+    return new Split(
+        remaining(all, all.rows.view(split::training), all.numStored() - count),
+        // In one task per worker, so that its blocks are cached on one executor.
+        all.blocks()
+            .filter(block -> block.label(0) < split.numUsers())
+            .map(block -> RatingRows.withContext(split.training(block), split.heldOut(block))));
+  }
+
+  private static TrainingData remaining(TrainingData all, WorkerBlocks rest, long numStored) {
+    long numBytes =
+        all.rows.uncachedBytes > 0 ? all.rows.uncachedBytes : TrainingData.bytesOf(all.numStored());
+    return all.withView(rest, numStored, all.meanSquaredNorm(), numBytes);
+  }
+
+  /** Returns validation or test rows in the variables of a run, cached by their first job. */
+  public JavaRDD<ExampleBlock> heldOut(JavaRDD<ExampleBlock> blocks, FeatureTransform transform) {
+    Shared<FeatureTransform.Rows> change =
+        new Shared<>(blocks.context(), transform.rows(), input.numFeatures());
+    Model trained = model;
+    JavaRDD<ExampleBlock> cached =
+        blocks
+            .map(block -> ModelFamily.of(trained).rows().forValidation(change.get().apply(block)))
+            .filter(block -> block.numRows() > 0)
+            .setName("validation set")
+            .persist(StorageLevel.MEMORY_AND_DISK());
+    releases.add(() -> cached.unpersist(false));
+    return cached;
+  }
+
+  /**
+   * Transforms and caches the input, or its training part, as planned. Reuses the copy of another
+   * fit on the same rows.
+   */
+  public TrainingData prepare(
+      TrainingData data, Preparation preparation, boolean withSample, boolean keepsInput) {
+    Supplier<TrainingData> copy = () -> copy(data, preparation, withSample, !keepsInput);
+    PreparedCache.Access copies = data.rows.preparedCopies;
+    if (copies == null) {
+      TrainingData own = copy.get();
+      return own.rows == input.rows ? own : owned(own);
+    }
+    PreparedCache.Copy shared = copies.acquire(preparation, withSample, copy);
+    releases.add(shared::release);
+    DataSummary seen = shared.data.summary();
+    return owned(
+        shared
+            .data
+            .with(shared.data.rows.borrowed(), data.summary().layout())
+            .withProfile(seen.profile(), seen.sample()));
+  }
+
+  private static TrainingData copy(
+      TrainingData data, Preparation preparation, boolean withSample, boolean replacesSource) {
+    FeatureTransform transform = preparation.transform().value();
+    return switch (preparation.storage()) {
+      case ROW_ORDER -> inRowOrder(data.transformed(transform), withSample, replacesSource);
+      case COLUMN_ORDER -> inColumnOrder(data.transformed(transform), withSample, replacesSource);
+      case SCALED_ON_READ -> {
+        TrainingData unscaled = inRowOrder(data, true, replacesSource);
+        TrainingData view = unscaled.transformed(transform);
+        ExampleBlock sample = Objects.requireNonNull(unscaled.summary().sample());
+        yield view.withProfile(view.summary().profile(), transform.rows().apply(sample));
+      }
+    };
+  }
+
+  private static TrainingData inRowOrder(
+      TrainingData data, boolean withSample, boolean replacesSource) {
+    if (data.rows.uncachedBytes == 0) {
+      return withSample ? data.sampled() : data;
+    }
+    return replacesSource && data.isInPlace() && !withSample
+        ? data.with(data.rows.replaceStorage(TrainingData.bytesOf(data.numStored())))
+        : data.cached(DataSummary.Statistics.NONE, withSample, replacesSource);
+  }
+
+  /** Computes the feature statistics first, because rows are slow to read afterward. */
+  private static TrainingData inColumnOrder(
+      TrainingData data, boolean withSample, boolean replacesSource) {
+    DataProfile profile =
+        new DataProfile(
+            Objects.requireNonNull(data.summary().profile()).labels(), data.featureStatistics());
+    long[] rows = data.rows.layout.rowsPerPartition();
+    double valuesPerRow = data.summary().valuesPerRow();
+    WorkerBlocks view =
+        data.rows.view(
+            (p, members) -> new ColumnBlocks(members.get(0).iterator(), rows[p] * valuesPerRow),
+            rows);
+    long numBytes = COLUMN_ORDER_BYTES * data.numStored();
+    boolean mayDefer = replacesSource && data.isInPlace() && !withSample;
+    WorkerBlocks copy = mayDefer ? view.replaceStorage(numBytes) : view.filledCopy(numBytes);
+    if (replacesSource && !mayDefer) {
+      data.release();
+    }
+    return data.with(copy).withProfile(profile, null);
+  }
+
+  /** Partitions prepared rows by column, once for all runs. */
+  public ColumnPartitions columns(ColumnPartitions.Request request) {
+    return columns.computeIfAbsent(request, ColumnPartitions::new);
+  }
+
+  private TrainingData owned(TrainingData copy) {
+    releases.add(copy::release);
+    return copy;
+  }
+
+  @Override
+  public void close() {
+    releases.forEach(Runnable::run);
+    releases.clear();
+    columns.values().forEach(ColumnPartitions::close);
+  }
+}
