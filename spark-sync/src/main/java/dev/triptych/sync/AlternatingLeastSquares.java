@@ -10,7 +10,7 @@ import dev.triptych.core.family.ratings.RatingSolver;
 import dev.triptych.core.family.ratings.RatingSolverSetup;
 import dev.triptych.core.metrics.Validation;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.spark.cluster.UnboundedCollect;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
@@ -84,7 +84,7 @@ public record AlternatingLeastSquares(RatingLoss loss, int rank) implements Seri
             WatchedJob.run(
                 JavaSparkContext.fromSparkContext(rows.context()),
                 "least squares",
-                () -> UnboundedCollect.toList(solved)));
+                () -> Collect.toList(solved)));
   }
 
   /** Returns the best weights of each block's users, with the number of its first. Runs no job. */

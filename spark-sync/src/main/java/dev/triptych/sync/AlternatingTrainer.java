@@ -16,7 +16,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Versions;
-import dev.triptych.spark.cluster.PiecewiseCollect;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.EvenRanges;
 import dev.triptych.spark.worker.HostClock;
@@ -249,7 +249,7 @@ public final class AlternatingTrainer {
             rows.numRatings,
             solver.loss().width(solver.rank()),
             run.numWorkers(),
-            PiecewiseCollect.maxResultBytes(rows.byUser.context()));
+            Collect.maxResultBytes(rows.byUser.context()));
     SummedIteration.Result summed =
         new SummedIteration(solver, ranges, groupValues, !isLast, run.stragglers(), numSteps++)
             .run(rows.byUser, items);

@@ -3,8 +3,8 @@ package dev.triptych.sync;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;
+import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
-import dev.triptych.spark.worker.WorkerThreads;
 import dev.triptych.sync.StepTimeline.Turn;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ record HostedWorkers(List<Worker> workers, Stragglers stragglers) {
       }
       return turns;
     }
-    for (Part part : WorkerThreads.runAll(workers, worker -> part(shared, round, worker))) {
+    for (Part part : TaskWait.forWorkers(workers, worker -> part(shared, round, worker))) {
       Workers.addTo(sum, part.values);
       turns.add(part.turn);
     }

@@ -8,7 +8,7 @@ import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
-import dev.triptych.core.timeline.Activity;
+import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.Progress;
 import java.io.Serializable;
 import java.util.Arrays;

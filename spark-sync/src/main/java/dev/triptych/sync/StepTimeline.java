@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.timeline.Timeline;
+import dev.triptych.core.timeline.Timeline.Activity;
 import java.io.Serializable;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import dev.triptych.core.family.ratings.ItemEquations;
 import dev.triptych.core.family.ratings.RatingSolver;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.spark.cluster.PiecewiseCollect;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.data.EvenRanges;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.worker.HostClock;
@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.parquet.example.data.Group;
 import org.apache.spark.HashPartitioner;
 import org.apache.spark.api.java.JavaPairRDD;
 import org.apache.spark.api.java.JavaRDD;
@@ -104,9 +105,10 @@ record SummedIteration(
             .mapPartitionsWithIndex(this::receive, false);
     List<Piece> pieces = new ArrayList<>();
     FloatBuffer next = FloatBuffer.allocate(solvesItems ? items.length : 0);
-    PiecewiseCollect.forEach(
+    Collect.inJobs(
         solved,
         (long) Float.BYTES * items.length,
+        Collect.maxResultBytes(byUser.context()) / 2,
         "least squares",
         piece -> {
           next.put(piece.items);

@@ -1,15 +1,15 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.timeline.Activity;
 import dev.triptych.core.timeline.SpanRecorder;
+import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;
+import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
-import dev.triptych.spark.worker.WorkerThreads;
 import dev.triptych.sync.StepTimeline.Tally;
 import dev.triptych.sync.UploadedWeights.Verdict;
 import java.time.Duration;
@@ -67,7 +67,7 @@ final class TaskPeers implements SliceWorker.Peers {
     List<TaskPeers> hosted = new ArrayList<>();
     workers.forEach(worker -> hosted.add(new TaskPeers(link, hosted, worker.index())));
     try (HeapReservation unused = new HeapReservation(heapBytes)) {
-      return WorkerThreads.runAll(
+      return TaskWait.forWorkers(
           workers,
           worker -> {
             TaskPeers peers = hosted.get(workers.indexOf(worker));

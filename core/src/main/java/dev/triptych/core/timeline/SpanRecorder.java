@@ -1,5 +1,6 @@
 package dev.triptych.core.timeline;
 
+import dev.triptych.core.timeline.Timeline.Activity;
 import java.io.Serializable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

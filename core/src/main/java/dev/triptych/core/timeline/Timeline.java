@@ -1,5 +1,6 @@
 package dev.triptych.core.timeline;
 
+import dev.triptych.core.OptionName;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -149,5 +150,17 @@ public record Timeline(List<Worker> workers, boolean sampled, List<Window> windo
     } else {
       spans.add(new Span(start / 1e9, end / 1e9, activity));
     }
+  }
+
+  /** What a worker does at a time. */
+  public enum Activity implements OptionName {
+    /** Gradients and updates, straggler delays included. */
+    COMPUTING,
+    /** Pull, push, broadcast, exchange, aggregation. */
+    COMMUNICATING,
+    /** For other workers, for admission, for a task slot. */
+    WAITING;
+
+    static final int COUNT = values().length;
   }
 }

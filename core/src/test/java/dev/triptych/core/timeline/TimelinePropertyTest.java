@@ -3,6 +3,7 @@ package dev.triptych.core.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.timeline.Timeline.Activity;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -14,7 +14,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.TestMetric;
 import dev.triptych.spark.rdd.Broadcasts;
-import dev.triptych.spark.rdd.PerExecutor;
+import dev.triptych.spark.rdd.Broadcasts.PerExecutor;
 import dev.triptych.spark.transport.Endpoint;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -14,10 +14,10 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.worker.Gang;
-import dev.triptych.spark.worker.TaskBody;
+import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
-import dev.triptych.spark.worker.WorkerThreads;
+import dev.triptych.spark.worker.WorkerGroup.TaskBody;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -141,7 +141,7 @@ final class SharedRun extends AsyncRun implements AutoCloseable {
       if (shared == null) {
         throw new IllegalStateException("run " + run + " does not share this process's memory");
       }
-      return WorkerThreads.runAll(workers, worker -> new SharedWorker(worker, shared).work());
+      return TaskWait.forWorkers(workers, worker -> new SharedWorker(worker, shared).work());
     }
   }
 

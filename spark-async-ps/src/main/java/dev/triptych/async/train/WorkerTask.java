@@ -14,15 +14,15 @@ import dev.triptych.async.worker.WorkerLoop;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Ftrl;
-import dev.triptych.core.timeline.Activity;
+import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.stealing.StealingClient;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.worker.Pacer;
-import dev.triptych.spark.worker.TaskBody;
+import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
-import dev.triptych.spark.worker.WorkerThreads;
+import dev.triptych.spark.worker.WorkerGroup.TaskBody;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +64,7 @@ record WorkerTask(
     TaskContext task = TaskContext.get();
 
     try (Endpoint endpoint = Endpoint.open("asynchronous worker").metered()) {
-      return WorkerThreads.runAll(workers, worker -> work(worker, endpoint, task));
+      return TaskWait.forWorkers(workers, worker -> work(worker, endpoint, task));
     } catch (ParameterServerException e) {
       if (e.reason() == Reason.FENCED) {
         // Replaced, by speculation for example: killed, so that Spark counts no failure.

@@ -6,10 +6,10 @@ import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.data.BlockTransform;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
-import dev.triptych.spark.rdd.PlainCollect;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -101,7 +101,7 @@ public final class Fingerprint {
 
   private static String contentOf(TrainingData data, BlockTransform change) {
     CRC32C all = new CRC32C();
-    for (Long part : PlainCollect.toList(data.workers().map(rows -> contentOf(rows, change)))) {
+    for (Long part : Collect.toList(data.workers().map(rows -> contentOf(rows, change)))) {
       all.update(ByteBuffer.allocate(Long.BYTES).putLong(part).flip());
     }
     return "%08x".formatted(all.getValue());

@@ -1,7 +1,6 @@
 package dev.triptych.spark.cluster;
 
 import dev.triptych.spark.rdd.GroupedRdd;
-import dev.triptych.spark.rdd.PlainCollect;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,31 +30,15 @@ public final class TreeReduction {
 
   /** Returns true if the driver should collect so many values of this size directly. */
   public static boolean fitsDriver(SparkContext spark, int numValues, long bytesEach) {
-    long limit = spark.conf().getSizeAsBytes("spark.driver.maxResultSize", "1g");
+
     long total = numValues * bytesEach;
     return numValues == 1
-        || ((numValues == 2 || total <= MAX_COLLECTED_BYTES) && (limit == 0 || total <= limit / 2));
+        || ((numValues == 2 || total <= MAX_COLLECTED_BYTES)
+            && total <= Collect.maxResultBytes(spark) / 2);
   }
 
-  /** Runs a Spark job with at most {@code depth} levels of merging. */
+  /** Runs a Spark job with at most {@code depth} levels. Values may exceed their estimate. */
   public static <T> T reduce(JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
-    return bytesEach > PiecewiseCollect.maxResultBytes(values.context()) / 2
-        ? reduceUnbounded(values, merge, bytesEach, depth)
-        : fold(PlainCollect.toList(lastLevel(values, merge, bytesEach, depth)).iterator(), merge);
-  }
-
-  /** Like {@link #reduce}, for values that may be much larger than estimated. */
-  public static <T> T reduceUnbounded(
-      JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
-    List<T> total = new ArrayList<>(1);
-    UnboundedCollect.forEach(
-        lastLevel(values, merge, bytesEach, depth),
-        value -> total.add(total.isEmpty() ? value : merge.apply(total.remove(0), value)));
-    return total.get(0);
-  }
-
-  private static <T> JavaRDD<T> lastLevel(
-      JavaRDD<T> values, Merge<T> merge, long bytesEach, int depth) {
     JavaRDD<T> level = values;
     if (!fitsDriver(values.context(), values.getNumPartitions(), bytesEach)) {
       int fanIn = fanIn(values, bytesEach, depth);
@@ -63,7 +46,10 @@ public final class TreeReduction {
         level = nextLevel(level, merge, fanIn);
       }
     }
-    return level;
+    List<T> total = new ArrayList<>(1);
+    Collect.forEach(
+        level, value -> total.add(total.isEmpty() ? value : merge.apply(total.remove(0), value)));
+    return total.get(0);
   }
 
   /** Returns how many consecutive values {@link #reduce} merges into one at each level. */

@@ -1,7 +1,6 @@
 package dev.triptych.spark.cluster;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -70,14 +69,12 @@ public final class WatchedJob {
     Thread thread = new Thread(task, "triptych-job");
     thread.setDaemon(true);
     thread.start();
-    try (TaskReads reads = new TaskReads(spark.sc())) {
-      Watchdog watchdog = new Watchdog(spark.sc(), what, maxSilence);
+    try (Watchdog watchdog = new Watchdog(spark.sc(), tag, what, maxSilence)) {
       while (true) {
         try {
           return task.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-          JobActivity activity = JobActivity.of(spark.sc(), tag);
-          watchdog.check(activity, activity.progress(reads) + progress.getAsLong());
+          watchdog.check(progress.getAsLong());
         }
       }
     } catch (ExecutionException e) {
@@ -93,49 +90,6 @@ public final class WatchedJob {
         spark.cancelJobsWithTag(tag);
         task.cancel(true);
       }
-    }
-  }
-
-  /** Measures for how long jobs have been in one state without progress. */
-  private static final class Watchdog {
-    private final SparkContext spark;
-    private final String what;
-    private final Duration maxSilence;
-    private List<Object> state = List.of();
-    private long since;
-
-    Watchdog(SparkContext spark, String what, Duration maxSilence) {
-      this.spark = spark;
-      this.what = what;
-      this.maxSilence = maxSilence;
-    }
-
-    void check(JobActivity jobs, long progress) {
-      Duration timeout = timeout(jobs);
-      List<Object> latest = List.of(progress, timeout);
-      if (!latest.equals(state)) {
-        state = latest;
-        since = System.nanoTime();
-      } else if (System.nanoTime() - since > timeout.toNanos()) {
-        List<String> running = jobs.runningTasks();
-        throw new IllegalStateException(
-            "%s: no task finished within %d s; waiting for %d running and %d waiting tasks%s"
-                .formatted(
-                    what,
-                    timeout.toSeconds(),
-                    jobs.numRunning(),
-                    jobs.numWaiting(),
-                    running.isEmpty() ? "" : ": " + String.join(", ", running)));
-      }
-    }
-
-    private Duration timeout(JobActivity jobs) {
-      if (jobs.numRunning() > 0 || jobs.numWaiting() == 0) {
-        return maxSilence;
-      }
-      return TaskSlots.now(spark) > 0
-          ? Timeouts.QUEUE
-          : Timeouts.forExecutors(spark.conf(), maxSilence);
     }
   }
 

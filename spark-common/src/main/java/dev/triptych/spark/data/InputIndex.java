@@ -5,9 +5,9 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.LabelReader;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.data.InputBlock.Summary;
 import dev.triptych.spark.rdd.GroupedRdd;
-import dev.triptych.spark.rdd.PlainCollect;
 import dev.triptych.spark.read.ReadFailure;
 import java.io.Serializable;
 import java.util.Comparator;
@@ -64,7 +64,7 @@ record InputIndex(
             || blocks.rdd().outputDeterministicLevel().equals(DeterministicLevel.DETERMINATE());
     // Each task deserializes its own copy of the empty summary.
     List<PartitionScan> scans =
-        PlainCollect.toList(
+        Collect.toList(
             blocks.mapPartitions(
                 each -> List.of(new PartitionScan(each, byLabel, isOrdered, summary)).iterator()));
     if (summary != null) {

@@ -1,7 +1,7 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.spark.cluster.PiecewiseCollect;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.read.ReadFailure;
 import java.io.Serializable;
@@ -41,7 +41,7 @@ final class RangeReduction {
   private static long jobBytes(SparkContext spark) {
     return Math.min(
         Math.min(MAX_JOB_BYTES, Runtime.getRuntime().maxMemory() / 16),
-        PiecewiseCollect.maxResultBytes(spark) / 2);
+        Collect.maxResultBytes(spark) / 2);
   }
 
   /** Returns the first position of each range, followed by {@code width}. */
@@ -91,7 +91,7 @@ final class RangeReduction {
     FeatureStatistics joined = new FeatureStatistics(bounds[count]);
     return ReadFailure.unwrapped(
         () -> {
-          PiecewiseCollect.forEach(
+          Collect.inJobs(
               totals,
               FeatureSums.STATISTICS_BYTES * bounds[count],
               jobBytes(values.context()),

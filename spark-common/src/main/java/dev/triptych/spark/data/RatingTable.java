@@ -69,7 +69,7 @@ public final class RatingTable implements AutoCloseable {
             () ->
                 parts.getNumPartitions() == 0
                     ? new Summary(Collections.emptyIterator())
-                    : TreeReduction.reduceUnbounded(
+                    : TreeReduction.reduce(
                         parts, Summary::merge, 1 << 20, TreeReduction.DEFAULT_DEPTH)));
   }
 

@@ -148,7 +148,7 @@ public record Ratings(
                   .iterator();
             });
     double[] found =
-        TreeReduction.reduceUnbounded(
+        TreeReduction.reduce(
             parts, Ratings::union, Double.BYTES * numRatings, TreeReduction.DEFAULT_DEPTH);
     for (double number : found) {
       if (!(number >= Integer.MIN_VALUE

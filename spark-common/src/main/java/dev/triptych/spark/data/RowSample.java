@@ -2,7 +2,7 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
-import dev.triptych.spark.cluster.UnboundedCollect;
+import dev.triptych.spark.cluster.Collect;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -27,7 +27,7 @@ final class RowSample {
     List<ExampleBlock> parts = new ArrayList<>();
     int[] sources = new int[count];
     int next = 0;
-    for (Tuple2<int[], ExampleBlock> part : UnboundedCollect.toList(drawn)) {
+    for (Tuple2<int[], ExampleBlock> part : Collect.toList(drawn)) {
       parts.add(part._2());
       for (int position : part._1()) {
         sources[position] = next++;

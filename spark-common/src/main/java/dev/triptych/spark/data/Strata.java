@@ -4,8 +4,8 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.rdd.GroupedRdd;
-import dev.triptych.spark.rdd.PlainCollect;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -27,7 +27,7 @@ record Strata(LabelKind kind, long[][] quotas) implements Serializable {
         (worker, members) ->
             members.stream().map(blocks -> LabelSums.of(blocks, kind)).toList().iterator();
     Iterator<LabelSums> sums =
-        PlainCollect.toList(new GroupedRdd<>(all.parts, groups, reader, List.of()).toJavaRDD())
+        Collect.toList(new GroupedRdd<>(all.parts, groups, reader, List.of()).toJavaRDD())
             .iterator();
     LabelSums[] byPartition = new LabelSums[all.parts.getNumPartitions()];
     Arrays.setAll(byPartition, p -> new LabelSums(kind));

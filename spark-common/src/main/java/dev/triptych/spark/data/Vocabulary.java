@@ -1,7 +1,6 @@
 package dev.triptych.spark.data;
 
-import dev.triptych.spark.cluster.UnboundedCollect;
-import dev.triptych.spark.rdd.PlainCollect;
+import dev.triptych.spark.cluster.Collect;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,7 +53,7 @@ public final class Vocabulary implements Serializable {
     List<Map.Entry<String, Long>> all = new ArrayList<>();
     try {
       checkSize.accept(sum(parts.map(part -> (long) part.size())));
-      UnboundedCollect.forEach(parts, part -> all.addAll(part.entries().toList()));
+      Collect.forEach(parts, part -> all.addAll(part.entries().toList()));
     } finally {
       parts.unpersist(false);
     }
@@ -65,7 +64,7 @@ public final class Vocabulary implements Serializable {
   }
 
   private static long sum(JavaRDD<Long> values) {
-    return PlainCollect.toList(values).stream().mapToLong(Long::longValue).sum();
+    return Collect.toList(values).stream().mapToLong(Long::longValue).sum();
   }
 
   private static Iterator<Tuple2<Integer, Vocabulary>> split(TokenChunk chunk, int numParts) {

@@ -7,7 +7,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.TracePoint;
-import dev.triptych.spark.cluster.UnboundedCollect;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Broadcasts;
@@ -173,7 +173,7 @@ public final class SnapshotEvaluator {
         "evaluation of " + numSnapshots + " snapshots",
         () -> {
           double[] total = new double[numSnapshots];
-          UnboundedCollect.forEach(parts, sums -> Arrays.setAll(total, i -> total[i] + sums[i]));
+          Collect.forEach(parts, sums -> Arrays.setAll(total, i -> total[i] + sums[i]));
           return total;
         });
   }

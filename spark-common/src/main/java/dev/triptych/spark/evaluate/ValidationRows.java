@@ -12,10 +12,10 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.ValidationPlan;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.Broadcasts;
-import dev.triptych.spark.rdd.PlainCollect;
 import java.io.Serializable;
 import java.util.Iterator;
 import java.util.List;
@@ -53,7 +53,7 @@ public final class ValidationRows {
                     })
             .fold(new long[2], (a, b) -> new long[] {a[0] + b[0], a[1] + b[1]});
     ValidationPlan.Size size = new ValidationPlan.Size(counts[0], counts[1]);
-    return new ValidationRows(cached, size, size.fitsDriver() ? PlainCollect.toList(cached) : null);
+    return new ValidationRows(cached, size, size.fitsDriver() ? Collect.toList(cached) : null);
   }
 
   /** Evaluates weights on rows that are not kept; a Spark job. */

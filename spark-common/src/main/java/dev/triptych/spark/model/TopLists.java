@@ -1,7 +1,7 @@
 package dev.triptych.spark.model;
 
 import dev.triptych.core.family.ratings.TopItems;
-import dev.triptych.spark.cluster.UnboundedCollect;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -88,7 +88,7 @@ public final class TopLists {
 
   /** Brings a table of IDs and their factors to the driver; a Spark job. */
   public static List<Tuple2<Integer, float[]>> collect(Dataset<Row> factors) {
-    return UnboundedCollect.toList(
+    return Collect.toList(
         InternalRows.external(factors).map(row -> new Tuple2<>(row.getInt(0), floats(row, 1))));
   }
 

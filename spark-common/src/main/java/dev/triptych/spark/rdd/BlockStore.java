@@ -6,8 +6,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
+import org.apache.spark.TaskContext;
 import org.apache.spark.network.BlockTransferService;
 import org.apache.spark.network.buffer.ManagedBuffer;
 import org.apache.spark.scheduler.SparkListener;
@@ -73,6 +75,19 @@ public record BlockStore(int rddId, BlockManagerId driver, boolean isOnDriver)
       }
       upload(blocks, id, value);
     }
+  }
+
+  /** Stores a task's result on the driver, and returns its index for {@link #receive}. */
+  public int send(Object result) {
+    int index = (int) (TaskContext.get().taskAttemptId() % Integer.MAX_VALUE);
+    onDriver().put(index, result);
+    return index;
+  }
+
+  /** Reads a task's result on the driver. */
+  public Object receive(int index) {
+    return Objects.requireNonNull(
+        get(index, Object.class), "a task's result is missing in spark.local.dir");
   }
 
   /**

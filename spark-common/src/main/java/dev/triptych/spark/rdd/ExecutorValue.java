@@ -1,5 +1,6 @@
 package dev.triptych.spark.rdd;
 
+import dev.triptych.spark.rdd.Broadcasts.PerExecutor;
 import java.io.Serializable;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkContext;

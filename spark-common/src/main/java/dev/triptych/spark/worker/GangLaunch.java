@@ -1,6 +1,7 @@
 package dev.triptych.spark.worker;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.spark.cluster.JobContext;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.Decommissioning;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.ExceptionFailure;
 import org.apache.spark.SparkContext;
 import org.apache.spark.TaskFailedReason;
+import org.apache.spark.api.java.JavaFutureAction;
 import org.apache.spark.scheduler.JobFailed;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerJobEnd;
@@ -34,9 +36,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the tasks of one submission of a {@link Gang}, and cancels it if they do not all start.
- * It tags the jobs of the thread that creates it, which must also close it. Thread-safe.
+ * Once they have, it starts the job whose tasks lend their slots to them; see {@link LentCores}. It
+ * tags the jobs of the thread that creates it, which must also close it. Thread-safe.
  */
-public final class GangLaunch implements AutoCloseable {
+public final class GangLaunch extends SparkListener implements AutoCloseable {
   private static final Duration START_WITHOUT_DELAY = Duration.ofSeconds(6);
   private static final int LOCALITY_LEVELS = 3;
 
@@ -49,8 +52,8 @@ public final class GangLaunch implements AutoCloseable {
 
   private final SparkContext spark;
   private final Properties callersProperties;
+  private final JobContext caller;
   private final String tag = "triptych-gang-" + NEXT_TAG.incrementAndGet();
-  private final Listener listener = new Listener();
   private final Set<Integer> jobs = new HashSet<>();
   private final Set<Integer> stages = new HashSet<>();
   private final Set<Integer> started = new HashSet<>();
@@ -59,12 +62,13 @@ public final class GangLaunch implements AutoCloseable {
   private @Nullable Future<?> timer;
   private @Nullable String lostTask;
   private @Nullable InvalidInputException invalidInput;
-  private @Nullable LendingJob lenders;
   private int lendersPerTask;
   private int numTasks;
   private Duration maxStart = START_WITHOUT_DELAY;
   private boolean stalled;
   private boolean aborted;
+  // Only the timer's thread uses it.
+  private @Nullable JavaFutureAction<Void> lenders;
 
   /**
    * Runs {@code admitNext} once: when all tasks have started, or else on closing. Without it, the
@@ -73,25 +77,23 @@ public final class GangLaunch implements AutoCloseable {
   GangLaunch(SparkContext spark, @Nullable Runnable admitNext) {
     this.spark = spark;
     this.callersProperties = spark.getLocalProperties();
+    this.caller = JobContext.capture(spark);
     this.admitNext = admitNext;
   }
 
   /** Begins to listen. A stalled job is cancelled well before its tasks would time out. */
-  void expect(int expectedTasks, int coresPerTask, Duration maxWait) {
+  synchronized void expect(int expectedTasks, int coresPerTask, Duration maxWait) {
     long localityWait = spark.conf().getTimeAsMs("spark.locality.wait", "3s");
     Duration delayed = START_WITHOUT_DELAY.plusMillis(LOCALITY_LEVELS * localityWait);
-    synchronized (this) {
-      numTasks = expectedTasks;
-      lendersPerTask = coresPerTask - 1;
-      lenders = coresPerTask > 1 ? new LendingJob(spark, tag) : null;
-      maxStart = Collections.min(List.of(delayed, maxWait.dividedBy(3)));
-    }
+    numTasks = expectedTasks;
+    lendersPerTask = coresPerTask - 1;
+    maxStart = Collections.min(List.of(delayed, maxWait.dividedBy(3)));
     // Threads may share their properties, as those of PySpark's pools do, so the tag goes in a
     // copy.
     spark.setLocalProperties((Properties) callersProperties.clone());
     spark.addJobTag(tag);
     spark.setLocalProperty(LentCores.GANG, coresPerTask > 1 ? tag : null);
-    WatchedJob.listen(spark, listener);
+    WatchedJob.listen(spark, this);
   }
 
   /** Returns true once Spark has cancelled or aborted a job, whose tasks then fail as a result. */
@@ -111,9 +113,11 @@ public final class GangLaunch implements AutoCloseable {
 
   /** Names the running tasks with their executors and hosts. */
   public synchronized List<String> runningTasks() {
-    return running.values().stream()
-        .map(task -> WatchedJob.name(task.partitionId(), task.executorId(), task.host()))
-        .toList();
+    return running.values().stream().map(GangLaunch::name).toList();
+  }
+
+  private static String name(TaskInfo task) {
+    return WatchedJob.name(task.partitionId(), task.executorId(), task.host());
   }
 
   /** Returns the decommissioning executors that run a task, unless no other executor is left. */
@@ -144,6 +148,71 @@ public final class GangLaunch implements AutoCloseable {
     return started.size();
   }
 
+  @Override
+  public synchronized void onJobStart(SparkListenerJobStart event) {
+    if (isTagged(event.properties())) {
+      jobs.add(event.jobId());
+    }
+  }
+
+  @Override
+  public synchronized void onJobEnd(SparkListenerJobEnd event) {
+    aborted |= jobs.contains(event.jobId()) && event.jobResult() instanceof JobFailed;
+  }
+
+  @Override
+  public synchronized void onStageSubmitted(SparkListenerStageSubmitted event) {
+    // Map stages that recompute lost data are ordinary tasks.
+    if (isTagged(event.properties()) && event.stageInfo().shuffleDepId().isEmpty()) {
+      stages.add(event.stageInfo().stageId());
+    }
+  }
+
+  private boolean isTagged(@Nullable Properties properties) {
+    return properties != null
+        && Arrays.asList(properties.getProperty("spark.job.tags", "").split(",")).contains(tag);
+  }
+
+  @Override
+  public synchronized void onTaskStart(SparkListenerTaskStart event) {
+    TaskInfo task = event.taskInfo();
+    if (!stages.contains(event.stageId()) || task.speculative()) {
+      return;
+    }
+    if (!stalled) {
+      started.add(task.partitionId());
+    }
+    running.put(task.partitionId(), task);
+    if (started.size() == numTasks) {
+      startLenders();
+      admit();
+    } else if (timer == null && admitNext != null) {
+      // Until now no task has waited, so the job has kept its place in Spark's queue.
+      timer = TIMER.schedule(this::cancelUnlessStarted, maxStart.toNanos(), TimeUnit.NANOSECONDS);
+    }
+  }
+
+  @Override
+  public synchronized void onTaskEnd(SparkListenerTaskEnd event) {
+    TaskInfo task = event.taskInfo();
+    if (!stages.contains(event.stageId()) || task.speculative()) {
+      return;
+    }
+    running.remove(task.partitionId());
+    if (event.reason() instanceof ExceptionFailure failure
+        && failure.exception().isDefined()
+        && failure.exception().get() instanceof InvalidInputException invalid) {
+      invalidInput = invalid;
+    }
+    if (event.reason() instanceof TaskFailedReason reason) {
+      TIMER.execute(this::cancelLenders); // The retry needs a slot.
+      if (lostTask == null && !stalled && !aborted) {
+        lostTask =
+            name(task) + " was lost: " + reason.toErrorString().lines().findFirst().orElse("");
+      }
+    }
+  }
+
   private synchronized void admit() {
     if (timer != null) {
       timer.cancel(false);
@@ -151,24 +220,6 @@ public final class GangLaunch implements AutoCloseable {
     if (admitNext != null) {
       admitNext.run();
       admitNext = null;
-    }
-  }
-
-  private synchronized void startLenders() {
-    LendingJob job = lenders;
-    List<String> locations =
-        running.values().stream()
-            .map(task -> Placement.location(task.host(), task.executorId()))
-            .flatMap(location -> Collections.nCopies(lendersPerTask, location).stream())
-            .toList();
-    if (job != null && running.size() == numTasks) {
-      TIMER.execute(() -> job.start(locations));
-    }
-  }
-
-  private synchronized void cancelLenders(long delayMillis) {
-    if (lenders != null) {
-      var unused = TIMER.schedule(lenders::cancel, delayMillis, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -182,95 +233,36 @@ public final class GangLaunch implements AutoCloseable {
     spark.cancelJobsWithTag(tag, "because its tasks did not all get a slot");
   }
 
+  /** The lenders have the caller's scheduler pool, job group and session. */
+  private synchronized void startLenders() {
+    if (lendersPerTask > 0 && running.size() == numTasks) {
+      List<String> locations =
+          running.values().stream()
+              .map(task -> Placement.location(task.host(), task.executorId()))
+              .flatMap(location -> Collections.nCopies(lendersPerTask, location).stream())
+              .toList();
+      TIMER.execute(
+          () -> {
+            cancelLenders();
+            lenders = caller.call(() -> LentCores.submit(spark, tag, locations));
+          });
+    }
+  }
+
+  /** Frees their slots, and drops those that still wait for one. */
+  private void cancelLenders() {
+    if (lenders != null && !lenders.isDone()) {
+      lenders.cancel(false);
+    }
+  }
+
   @Override
   public void close() {
     admit();
-    cancelLenders(LENDERS_END_MILLIS);
+    if (lendersPerTask > 0) {
+      var unused = TIMER.schedule(this::cancelLenders, LENDERS_END_MILLIS, TimeUnit.MILLISECONDS);
+    }
     spark.setLocalProperties(callersProperties);
-    spark.removeSparkListener(listener);
-  }
-
-  private final class Listener extends SparkListener {
-    @Override
-    public void onJobStart(SparkListenerJobStart event) {
-      synchronized (GangLaunch.this) {
-        if (isTagged(event.properties())) {
-          jobs.add(event.jobId());
-        }
-      }
-    }
-
-    @Override
-    public void onJobEnd(SparkListenerJobEnd event) {
-      synchronized (GangLaunch.this) {
-        aborted |= jobs.contains(event.jobId()) && event.jobResult() instanceof JobFailed;
-      }
-    }
-
-    @Override
-    public void onStageSubmitted(SparkListenerStageSubmitted event) {
-      synchronized (GangLaunch.this) {
-        // Map stages that recompute lost data are ordinary tasks.
-        if (isTagged(event.properties()) && event.stageInfo().shuffleDepId().isEmpty()) {
-          stages.add(event.stageInfo().stageId());
-        }
-      }
-    }
-
-    private boolean isTagged(@Nullable Properties properties) {
-      return properties != null
-          && Arrays.asList(properties.getProperty("spark.job.tags", "").split(",")).contains(tag);
-    }
-
-    @Override
-    public void onTaskStart(SparkListenerTaskStart event) {
-      TaskInfo task = event.taskInfo();
-      synchronized (GangLaunch.this) {
-        if (stages.contains(event.stageId()) && !task.speculative()) {
-          if (!stalled) {
-            started.add(task.partitionId());
-          }
-          running.put(task.partitionId(), task);
-          if (started.size() == numTasks) {
-            startLenders();
-            admit();
-          } else if (timer == null && admitNext != null) {
-            // Until now no task has waited, so the job has kept its place in Spark's queue.
-            timer =
-                TIMER.schedule(
-                    GangLaunch.this::cancelUnlessStarted, maxStart.toNanos(), TimeUnit.NANOSECONDS);
-          }
-        }
-      }
-    }
-
-    @Override
-    public void onTaskEnd(SparkListenerTaskEnd event) {
-      TaskInfo task = event.taskInfo();
-      synchronized (GangLaunch.this) {
-        if (stages.contains(event.stageId()) && !task.speculative()) {
-          running.remove(task.partitionId());
-          if (event.reason() instanceof ExceptionFailure failure
-              && failure.exception().isDefined()
-              && failure.exception().get() instanceof InvalidInputException invalid) {
-            invalidInput = invalid;
-          }
-          if (event.reason() instanceof TaskFailedReason) {
-            cancelLenders(0); // The retry needs a slot.
-          }
-          if (lostTask == null
-              && !stalled
-              && !aborted
-              && event.reason() instanceof TaskFailedReason reason) {
-
-            lostTask =
-                "%s was lost: %s"
-                    .formatted(
-                        WatchedJob.name(task.partitionId(), task.executorId(), task.host()),
-                        reason.toErrorString().lines().findFirst().orElse(""));
-          }
-        }
-      }
-    }
+    spark.removeSparkListener(this);
   }
 }

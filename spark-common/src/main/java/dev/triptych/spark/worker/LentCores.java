@@ -1,6 +1,8 @@
 package dev.triptych.spark.worker;
 
 import dev.triptych.core.training.Cores;
+import dev.triptych.spark.rdd.Placement;
+import dev.triptych.spark.worker.WorkerGroup.TaskBody;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -14,8 +16,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import org.apache.commons.collections4.map.LRUMap;
 import org.apache.commons.lang3.exception.ExceptionUtils;
+import org.apache.spark.SparkContext;
 import org.apache.spark.TaskContext;
 import org.apache.spark.TaskKilledException;
+import org.apache.spark.api.java.JavaFutureAction;
+import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,8 +98,17 @@ public record LentCores(Duration maxWait) implements Cores {
     }
   }
 
+  /** Starts a job with one lending task at each location. */
+  static JavaFutureAction<Void> submit(SparkContext spark, String gang, List<String> locations) {
+    spark.setJobDescription("further cores of the replicas");
+    JavaRDD<String> slots =
+        JavaSparkContext.fromSparkContext(spark)
+            .parallelize(Collections.nCopies(locations.size(), gang), locations.size());
+    return Placement.preferring(slots, locations).foreachAsync(LentCores::lend);
+  }
+
   /** Is the body of a lending task. */
-  static void lend(String gang) throws InterruptedException {
+  private static void lend(String gang) throws InterruptedException {
     long start = System.nanoTime();
     LENDERS.incrementAndGet();
     try {

@@ -2,6 +2,7 @@ package dev.triptych.spark.worker;
 
 import dev.triptych.core.training.LinkBytes;
 import dev.triptych.spark.transport.LinkMeter;
+import dev.triptych.spark.worker.WorkerGroup.TaskBody;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

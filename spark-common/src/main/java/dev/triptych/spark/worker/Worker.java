@@ -3,6 +3,7 @@ package dev.triptych.spark.worker;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.data.WorkerRows;
@@ -49,6 +50,17 @@ public record Worker(
         attempt,
         rows.map(new FeatureIndex(columns.features())::renumber),
         columns);
+  }
+
+  /** Returns this worker, whose rows have only the columns of some features. */
+  Worker withFeatures(int[] features) {
+    CompactBlock columns =
+        CompactBlock.of(ExampleBlock.empty(0), features, new FeatureFrequency(0, new long[0]));
+    return new Worker(index, numWorkers, attempt, rows, columns);
+  }
+
+  Worker withHeldOut(Iterable<ExampleBlock> blocks) {
+    return new Worker(index, numWorkers, attempt, rows, compact, blocks);
   }
 
   /** Returns the worker's mini-batches in a run. */

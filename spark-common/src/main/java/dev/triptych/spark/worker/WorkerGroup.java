@@ -1,8 +1,6 @@
 package dev.triptych.spark.worker;
 
-import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
@@ -28,11 +26,11 @@ import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
 import org.apache.spark.api.java.JavaRDD;
+import org.apache.spark.api.java.function.Function2;
 import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.runtime.AbstractFunction1;
-import scala.runtime.AbstractFunction2;
 import scala.runtime.BoxedUnit;
 import scala.util.Try;
 
@@ -50,61 +48,45 @@ public final class WorkerGroup {
   private final JavaRDD<Worker> workers;
   private final boolean isGang;
 
-  private WorkerGroup(WorkerGroup grouped) {
-    this.workers = grouped.workers;
-    this.isGang = true;
+  /** What a Spark task does with the workers that it hosts, which come in ascending order. */
+  @FunctionalInterface
+  public interface TaskBody<R> extends Serializable {
+    R run(List<Worker> workers) throws Exception;
   }
 
-  private WorkerGroup(JavaRDD<Worker> workers, int maxTasks) {
-    this.isGang = false;
+  private WorkerGroup(JavaRDD<Worker> workers, boolean isGang) {
+    this.workers = workers;
+    this.isGang = isGang;
+  }
+
+  private static WorkerGroup packed(JavaRDD<Worker> workers, int maxTasks) {
     int numWorkers = workers.getNumPartitions();
     int numTasks = Math.max(1, maxTasks);
+    if (numTasks >= numWorkers) {
+      return new WorkerGroup(workers, false);
+    }
     long[] ones = new long[numWorkers];
     Arrays.fill(ones, 1);
-    this.workers =
-        numTasks >= numWorkers
-            ? workers
-            : GroupedRdd.concat(
-                workers,
-                Placement.groups(
-                    Placement.locations(workers),
-                    ones,
-                    numTasks,
-                    (numWorkers + numTasks - 1) / numTasks));
+    int perTask = (numWorkers + numTasks - 1) / numTasks;
+    int[][] groups = Placement.groups(Placement.locations(workers), ones, numTasks, perTask);
+    return new WorkerGroup(GroupedRdd.concat(workers, groups), false);
   }
 
-  /**
-   * @param maxTasks task slots that run at the same time, see {@link
-   *     dev.triptych.spark.cluster.TaskSlots}
-   */
+  /** Packs the workers of some data into at most so many tasks. */
   public static WorkerGroup of(TrainingData data, int maxTasks) {
-    return new WorkerGroup(workersOf(data), maxTasks);
+    return packed(workersOf(data), maxTasks);
   }
 
   /** Groups model-parallel workers; {@link Worker#compact} names their features. */
   public static WorkerGroup of(ColumnPartitions columns, int maxTasks) {
-    JavaRDD<WorkerRows> rows = columns.workers();
-    return new WorkerGroup(
-        workersOf(rows, rows.getNumPartitions(), true)
-            .zipPartitions(
-                columns.features(),
-                (workers, features) -> {
-                  Worker worker = workers.next();
-                  CompactBlock own =
-                      CompactBlock.of(
-                          ExampleBlock.empty(0),
-                          IteratorUtils.toList(features).get(0),
-                          new FeatureFrequency(0, new long[0]));
-                  return List.of(
-                          new Worker(
-                              worker.index(),
-                              worker.numWorkers(),
-                              worker.attempt(),
-                              worker.rows(),
-                              own))
-                      .iterator();
-                }),
+    return packed(
+        zip(workersOf(columns.workers(), true), columns.features(), Worker::withFeatures),
         maxTasks);
+  }
+
+  /** Groups the workers over the features that each worker's block stores; for sparse blocks. */
+  public static WorkerGroup ofCompact(TrainingData data, int maxTasks) {
+    return packed(zip(workersOf(data), data.workerColumns(), Worker::over), maxTasks);
   }
 
   /**
@@ -121,13 +103,13 @@ public final class WorkerGroup {
             .sorted(Comparator.comparing(locations::get))
             .map(worker -> new int[] {worker})
             .toArray(int[][]::new);
-    return new WorkerGroup(
-        GroupedRdd.concat(heldOut == null ? workers : withShares(workers, heldOut), order),
-        maxTasks);
+    if (heldOut != null) {
+      workers = zip(workers, shares(heldOut, order.length), Worker::withHeldOut);
+    }
+    return packed(GroupedRdd.concat(workers, order), maxTasks);
   }
 
-  private static JavaRDD<Worker> withShares(JavaRDD<Worker> workers, JavaRDD<ExampleBlock> blocks) {
-    int count = workers.getNumPartitions();
+  private static JavaRDD<Iterable<ExampleBlock>> shares(JavaRDD<ExampleBlock> blocks, int count) {
     int[][] groups = new int[count][];
     Arrays.setAll(
         groups,
@@ -135,64 +117,50 @@ public final class WorkerGroup {
     GroupedRdd.Reader<ExampleBlock, Iterable<ExampleBlock>> reader =
         (group, members) ->
             List.<Iterable<ExampleBlock>>of(() -> GroupedRdd.inSequence(group, members)).iterator();
-    return workers.zipPartitions(
-        new GroupedRdd<>(blocks, groups, reader, List.of()).toJavaRDD(),
-        (own, share) -> {
-          Worker worker = own.next();
-          return List.of(
-                  new Worker(
-                      worker.index(), count, worker.attempt(), worker.rows(), null, share.next()))
-              .iterator();
-        });
+    return new GroupedRdd<>(blocks, groups, reader, List.of()).toJavaRDD();
   }
 
-  /** Groups the workers over the features that each worker's block stores; for sparse blocks. */
-  public static WorkerGroup ofCompact(TrainingData data, int maxTasks) {
-    return new WorkerGroup(
-        workersOf(data)
-            .zipPartitions(
-                data.workerColumns(),
-                (workers, columns) ->
-                    List.of(workers.next().over(IteratorUtils.toList(columns).get(0))).iterator()),
-        maxTasks);
+  /** Reads each partition of the values to its end, which releases a cached block's lock. */
+  private static <T> JavaRDD<Worker> zip(
+      JavaRDD<Worker> workers, JavaRDD<T> values, Function2<Worker, T, Worker> with) {
+    return workers.zipPartitions(
+        values,
+        (worker, value) ->
+            List.of(with.call(worker.next(), IteratorUtils.toList(value).get(0))).iterator());
   }
 
   private static JavaRDD<Worker> workersOf(TrainingData data) {
-    return workersOf(data.workers(), data.numWorkers(), data.isStreamed());
+    return workersOf(data.workers(), data.isStreamed());
   }
 
-  private static JavaRDD<Worker> workersOf(
-      JavaRDD<WorkerRows> all, int numWorkers, boolean isStreamed) {
+  private static JavaRDD<Worker> workersOf(JavaRDD<WorkerRows> all, boolean isStreamed) {
+    int numWorkers = all.getNumPartitions();
     return all.mapPartitionsWithIndex(
         (index, each) -> {
+          TaskContext task = TaskContext.get();
+          int attempt = task.stageAttemptNumber() * ATTEMPTS_PER_STAGE + task.attemptNumber();
           WorkerRows rows = each.next();
-          if (!isStreamed || attempt() > 0) {
+          if (!isStreamed || attempt > 0) {
             // Recomputes lost blocks before other workers start to wait for this one.
             rows.forEach(block -> {});
           }
-          return List.of(new Worker(index, numWorkers, attempt(), rows, null)).iterator();
+          return List.of(new Worker(index, numWorkers, attempt, rows, null)).iterator();
         },
         true);
   }
 
-  private static int attempt() {
-    TaskContext task = TaskContext.get();
-    return task.stageAttemptNumber() * ATTEMPTS_PER_STAGE + task.attemptNumber();
-  }
-
   /** Returns this group for tasks that Spark cannot repeat one by one if their results are lost. */
   WorkerGroup asGang() {
-    return new WorkerGroup(this);
+    return new WorkerGroup(workers, true);
   }
 
-  /** S. */
   public int numTasks() {
     return workers.getNumPartitions();
   }
 
   /** Runs the body in every task and returns the tasks' results in task order; a Spark job. */
   public <R> List<R> run(TaskBody<R> body) throws InterruptedException {
-    return run(body, List.of(tasks()), Function.identity());
+    return run(body, numTasks(), Function.identity());
   }
 
   /**
@@ -206,62 +174,62 @@ public final class WorkerGroup {
    */
   public <R, K> List<K> runApart(TaskBody<R> body, Function<R, K> onArrival)
       throws InterruptedException {
-    return run(body, tasks().stream().map(List::of).toList(), onArrival);
-  }
-
-  private List<Integer> tasks() {
-    return IntStream.range(0, numTasks()).boxed().toList();
-  }
-
-  private <R, K> List<K> run(TaskBody<R> body, List<List<Integer>> jobs, Function<R, K> onArrival)
-      throws InterruptedException {
-    SparkContext spark = workers.context();
-    if (!isGang || !Decommissioning.isEnabled(spark.conf())) {
-      return submit(body, jobs, onArrival);
-    }
-    ResultRelay<R> relay = new ResultRelay<>(body, BlockStore.create(spark));
-    try {
-      return submit(relay, jobs, index -> onArrival.apply(relay.read(index)));
-    } finally {
-      relay.store().remove(spark);
-    }
+    return run(body, 1, onArrival);
   }
 
   /**
-   * Goes through Spark's own {@code submitJob} with functions that are plain classes: for each
-   * lambda Spark's closure cleaner would unpack and read the class file of its surroundings, which
-   * costs much of a short job.
-   *
-   * @param jobs successive tasks by job
+   * Spark stores a large result on its executor first, and a decommissioning one either refuses it
+   * or may exit before the driver has fetched it. A gang's tasks therefore send it themselves.
    */
-  private <R, K> List<K> submit(
-      TaskBody<R> body, List<List<Integer>> jobs, Function<R, K> onArrival)
+  @SuppressWarnings("unchecked")
+  private <R, K> List<K> run(TaskBody<R> body, int tasksPerJob, Function<R, K> onArrival)
       throws InterruptedException {
+    SparkContext spark = workers.context();
+    if (!isGang || !Decommissioning.isEnabled(spark.conf())) {
+      return submit(body, tasksPerJob, onArrival);
+    }
+    BlockStore store = BlockStore.create(spark);
+    try {
+      return submit(
+          hosted -> store.send(body.run(hosted)),
+          tasksPerJob,
+          index -> onArrival.apply((R) store.receive(index)));
+    } finally {
+      store.remove(spark);
+    }
+  }
+
+  private <R, K> List<K> submit(TaskBody<R> body, int tasksPerJob, Function<R, K> onArrival)
+      throws InterruptedException {
+    record JobEnd(List<Object> tasks, Try<BoxedUnit> outcome) {}
     List<R> arrived = new ArrayList<>(Collections.nCopies(numTasks(), null));
     List<K> kept = new ArrayList<>(Collections.nCopies(numTasks(), null));
-    List<SimpleFutureAction<BoxedUnit>> started = new ArrayList<>(jobs.size());
+    List<SimpleFutureAction<BoxedUnit>> started = new ArrayList<>();
     BlockingQueue<JobEnd> ends = new LinkedBlockingQueue<>();
+    SparkContext spark = workers.context();
     try {
-      for (List<Integer> tasks : jobs) {
+      for (int[] partitions : GroupedRdd.consecutive(numTasks(), tasksPerJob)) {
+        List<Object> tasks = Arrays.stream(partitions).<Object>mapToObj(task -> task).toList();
         SimpleFutureAction<BoxedUnit> job =
-            workers
-                .context()
-                .submitJob(
-                    workers.rdd(),
-                    new RunBody<>(NetworkMeasurement.metered(body)),
-                    CollectionConverters.asScala(List.<Object>copyOf(tasks)).toSeq(),
-                    new Collect<>(arrived, tasks.get(0)),
-                    () -> BoxedUnit.UNIT);
+            spark.submitJob(
+                workers.rdd(),
+                new RunBody<>(NetworkMeasurement.metered(body)),
+                CollectionConverters.asScala(tasks).toSeq(),
+                (position, result) -> {
+                  arrived.set(partitions[(Integer) position], result);
+                  return BoxedUnit.UNIT;
+                },
+                () -> BoxedUnit.UNIT);
         job.onComplete(
             outcome -> ends.add(new JobEnd(tasks, outcome)),
             ExecutionContext.fromExecutor(Runnable::run));
         started.add(job);
       }
-      for (int ended = 0; ended < jobs.size(); ended++) {
+      for (int ended = 0; ended < started.size(); ended++) {
         JobEnd end = ends.take();
-        end.outcome().get(); // throws what the job failed with
-        for (int task : end.tasks()) {
-          kept.set(task, onArrival.apply(arrived.set(task, null)));
+        end.outcome.get(); // Throws what the job failed with.
+        for (Object task : end.tasks) {
+          kept.set((Integer) task, onArrival.apply(arrived.set((Integer) task, null)));
         }
       }
     } finally {
@@ -272,21 +240,18 @@ public final class WorkerGroup {
 
   /** The tasks' results as an RDD with one element per task, for reductions; nothing runs yet. */
   public <R> JavaRDD<R> results(TaskBody<R> body) {
-    TaskBody<R> metered = NetworkMeasurement.metered(body);
-    return workers.mapPartitions(
-        hosted -> List.of(LentCores.borrowing(metered, inOrder(hosted))).iterator());
+    RunBody<R> metered = new RunBody<>(NetworkMeasurement.metered(body));
+    return workers.mapPartitions(hosted -> List.of(metered.run(hosted)).iterator());
   }
 
-  private static List<Worker> inOrder(Iterator<Worker> hosted) {
-    List<Worker> workers = new ArrayList<>();
-    hosted.forEachRemaining(workers::add);
-    workers.sort(Comparator.comparingInt(Worker::index));
-    return List.copyOf(workers);
-  }
-
-  /** A body as the function that Spark ships. */
+  /**
+   * A body as the function that Spark ships. For a lambda, Spark's closure cleaner would read the
+   * class file of its surroundings, which costs much of a short job.
+   */
   private static final class RunBody<R>
       extends AbstractFunction1<scala.collection.Iterator<Worker>, R> implements Serializable {
+    private static final long serialVersionUID = 1L;
+
     private final TaskBody<R> body;
 
     RunBody(TaskBody<R> body) {
@@ -295,8 +260,14 @@ public final class WorkerGroup {
 
     @Override
     public R apply(scala.collection.Iterator<Worker> hosted) {
+      return run(CollectionConverters.asJava(hosted));
+    }
+
+    R run(Iterator<Worker> hosted) {
       try {
-        return LentCores.borrowing(body, inOrder(CollectionConverters.asJava(hosted)));
+        List<Worker> workers = IteratorUtils.toList(hosted);
+        workers.sort(Comparator.comparingInt(Worker::index));
+        return LentCores.borrowing(body, List.copyOf(workers));
       } catch (RuntimeException e) {
         throw e;
       } catch (Exception e) {
@@ -309,23 +280,4 @@ public final class WorkerGroup {
       }
     }
   }
-
-  /** Puts the results of a job that begins with task {@code first} in their places. */
-  private static final class Collect<R> extends AbstractFunction2<Object, R, BoxedUnit> {
-    private final List<R> results;
-    private final int first;
-
-    Collect(List<R> results, int first) {
-      this.results = results;
-      this.first = first;
-    }
-
-    @Override
-    public BoxedUnit apply(Object position, R result) {
-      results.set(first + (Integer) position, result);
-      return BoxedUnit.UNIT;
-    }
-  }
-
-  private record JobEnd(List<Integer> tasks, Try<BoxedUnit> outcome) {}
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.WorkerGroup.TaskBody;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.LoggedWarnings;
 import dev.triptych.testing.SparkSessions;

@@ -18,6 +18,7 @@ import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.worker.WorkerGroup.TaskBody;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;

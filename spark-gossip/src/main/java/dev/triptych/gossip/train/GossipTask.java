@@ -9,8 +9,8 @@ import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.stealing.StealingClient;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
+import dev.triptych.spark.worker.TaskWait;
 import dev.triptych.spark.worker.Worker;
-import dev.triptych.spark.worker.WorkerThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -114,7 +114,7 @@ record GossipTask(Segment segment, DeskAddress driver, @Nullable StealingClient 
           nodes.stream().map(node -> node.open(epoch, transport, neighbourhood)).toList();
       if (client.ready(transport)) {
         List<Optional<Complaint>> complaints =
-            WorkerThreads.runAll(
+            TaskWait.forWorkers(
                 workers,
                 worker -> {
                   int k = workers.indexOf(worker);

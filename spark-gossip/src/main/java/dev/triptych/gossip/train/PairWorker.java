@@ -1,6 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.timeline.Activity;
+import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.pairing.PairingNode;

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.timeline.Activity;
+import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.SnapshotSchedule;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.GossipNode;

@@ -3,7 +3,7 @@ package dev.triptych.gossip.train;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.stealing.WorkScheduler;
-import dev.triptych.core.timeline.Activity;
+import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.virtual.VirtualCluster;
