@@ -2,8 +2,6 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.cli.output.Location;
-import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.experiment.ComparedEstimator;

@@ -1,6 +1,6 @@
 package dev.triptych.cli;
 
-import dev.triptych.datasets.Dataset;
+import dev.triptych.datasets.Catalogue.Dataset;
 import dev.triptych.datasets.Fetch;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

@@ -3,8 +3,6 @@ package dev.triptych.cli;
 import static dev.triptych.core.InvalidInputException.require;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.triptych.cli.output.ResultFolder;
-import dev.triptych.cli.output.Text;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Calibration.Correction;

@@ -1,11 +1,11 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.output.Text.text;
+import static dev.triptych.cli.Text.text;
 
 import dev.triptych.datasets.Catalogue;
-import dev.triptych.datasets.DataFile;
-import dev.triptych.datasets.Dataset;
-import dev.triptych.datasets.Optimum;
+import dev.triptych.datasets.Catalogue.DataFile;
+import dev.triptych.datasets.Catalogue.Dataset;
+import dev.triptych.datasets.Catalogue.Optimum;
 import dev.triptych.datasets.SyntheticSpec;
 import java.io.PrintWriter;
 import java.util.Arrays;

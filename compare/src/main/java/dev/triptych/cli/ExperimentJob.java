@@ -1,7 +1,5 @@
 package dev.triptych.cli;
 
-import dev.triptych.cli.output.ResultFolder;
-import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.core.training.Decision;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

@@ -2,8 +2,8 @@ package dev.triptych.cli;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.datasets.Catalogue;
-import dev.triptych.datasets.DataFile;
-import dev.triptych.datasets.Dataset;
+import dev.triptych.datasets.Catalogue.DataFile;
+import dev.triptych.datasets.Catalogue.Dataset;
 import dev.triptych.datasets.Fetch;
 import java.io.PrintWriter;
 import java.util.List;

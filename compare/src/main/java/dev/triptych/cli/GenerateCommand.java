@@ -1,10 +1,8 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.output.Text.text;
+import static dev.triptych.cli.Text.text;
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.cli.output.Location;
-import dev.triptych.cli.output.StagedOutput;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.datasets.RowText;
@@ -152,11 +150,9 @@ final class GenerateCommand extends Subcommand {
       long to)
       throws IOException {
     ExampleGenerator generator = synthetic.generator();
-    RowText rowText = synthetic.rowText();
+
     int numParts =
-        parts == null
-            ? numParts(context, generator, rowText, to - from)
-            : (int) Math.min(parts, to - from);
+        parts == null ? numParts(context, generator, to - from) : (int) Math.min(parts, to - from);
     EvenRanges ranges = new EvenRanges(to - from, numParts);
     boolean hasOneHeader = isFile(name);
     JavaRDD<String> lines =
@@ -165,7 +161,7 @@ final class GenerateCommand extends Subcommand {
             .flatMap(
                 part -> {
                   long first = from + ranges.start(part);
-                  return rowText.lines(
+                  return new RowText(
                       generator, first, first + ranges.size(part), part == 0 || !hasOneHeader);
                 });
     try (TaskProgress progress = TaskProgress.ofFiles(name, TaskProgress.PARTS, err())) {
@@ -220,7 +216,7 @@ final class GenerateCommand extends Subcommand {
     if (isFile(name)) {
       output.publishJoined("");
     } else {
-      String kind = synthetic.rowText() == RowText.RATINGS ? ".csv" : ".libsvm";
+      String kind = synthetic.isRatings() ? ".csv" : ".libsvm";
       output.publishParts(kind + (isPacked(name) ? ".gz" : ""));
     }
   }
@@ -234,10 +230,9 @@ final class GenerateCommand extends Subcommand {
   }
 
   /** A part for each core, if that is worth it, and none too large to be written again. */
-  private static int numParts(
-      JavaSparkContext context, ExampleGenerator generator, RowText rowText, long rows) {
+  private static int numParts(JavaSparkContext context, ExampleGenerator generator, long rows) {
     long tried = Math.min(TRIED_ROWS, rows);
-    String sample = StringUtils.join(rowText.lines(generator, 0, tried, true), '\n');
+    String sample = StringUtils.join(new RowText(generator, 0, tried, true), '\n');
     double perPart = (double) sample.length() / tried * rows / PART_BYTES;
     long most = Math.min(MAX_PARTS, Math.max(1, rows / ROWS_PER_PART));
     return (int) Math.min(most, Math.max(context.defaultParallelism(), Math.ceil(perPart)));

@@ -2,7 +2,6 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.cli.output.Location;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.files.UrlPasswords;

@@ -1,9 +1,5 @@
 package dev.triptych.cli;
 
-import dev.triptych.cli.output.Location;
-import dev.triptych.cli.output.PredictionWriter;
-import dev.triptych.cli.output.SavedPipeline;
-import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.spark.data.DataSource;
@@ -93,13 +89,8 @@ final class PredictCommand extends Subcommand {
       if (warning != null) {
         Triptych.complain(err(), "warning: " + warning);
       }
-      out()
-          .println(
-              "Predictions: "
-                  + target
-                  + " ("
-                  + InputNotes.count(predictions.numRows(), "row")
-                  + ")");
+      String rows = InputNotes.count(predictions.numRows(), "row");
+      out().println("Predictions: " + target + " (" + rows + ")");
     }
     return ExitStatus.OK;
   }

@@ -2,11 +2,6 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.cli.output.Location;
-import dev.triptych.cli.output.PredictionWriter;
-import dev.triptych.cli.output.SavedInteractions;
-import dev.triptych.cli.output.SharedFolderCheck;
-import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.model.TopLists;
@@ -97,7 +92,7 @@ final class RecommendCommand extends Subcommand {
       SharedFolderCheck.run(session.sparkContext(), target.parent(), MAX_WAIT);
       InputNotes notes = new InputNotes();
       notes.add("Model", weights.toString());
-      ALSModel als = load(weights);
+      ALSModel als = ModelFiles.reading(weights, () -> ALSModel.load(weights.url()));
       Dataset<Row> given =
           data != null
               ? InputLoader.users(session, DataSource.of(data), reading, saved.userColumn(), notes)
@@ -120,14 +115,6 @@ final class RecommendCommand extends Subcommand {
       out().println("Recommendations: " + target);
     }
     return ExitStatus.OK;
-  }
-
-  private static ALSModel load(Location weights) {
-    try {
-      return ALSModel.load(weights.url());
-    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      throw InvalidInputException.because("--model: cannot read " + weights, e);
-    }
   }
 
   private static Dataset<Row> matched(Dataset<Row> given, Dataset<Row> known) {

@@ -1,11 +1,8 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.output.Text.text;
+import static dev.triptych.cli.Text.text;
 
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
-import dev.triptych.cli.output.ModelFiles;
-import dev.triptych.cli.output.ResultFolder;
-import dev.triptych.cli.output.SparseModelFiles;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.model.Model;

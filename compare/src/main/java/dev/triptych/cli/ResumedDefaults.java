@@ -1,6 +1,5 @@
 package dev.triptych.cli;
 
-import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.experiment.ComparisonKeys;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.Mode;

@@ -9,10 +9,9 @@ import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.datasets.Catalogue;
-import dev.triptych.datasets.Dataset;
+import dev.triptych.datasets.Catalogue.Dataset;
+import dev.triptych.datasets.Catalogue.Optimum;
 import dev.triptych.datasets.Fetch;
-import dev.triptych.datasets.LeastSquares;
-import dev.triptych.datasets.Optimum;
 import dev.triptych.datasets.SyntheticSpec;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
@@ -39,7 +38,6 @@ record NamedData(
     @Nullable SyntheticSpec generated,
     @Nullable Dataset catalogued,
     Progress progress) {
-  private static final double MAX_MULTIPLICATIONS = 1e9;
 
   /**
    * Finds out what the name means.
@@ -199,24 +197,8 @@ record NamedData(
           .orElse(null);
     }
     return generated != null && problem.equals("linear") && !intercept
-        ? leastSquares(generated, lambda)
+        ? generated.leastSquaresOptimum(lambda)
         : null;
-  }
-
-  /** Least squares of dense generated data is solved exactly, where that is quick. */
-  private static @Nullable Double leastSquares(SyntheticSpec spec, double lambda) {
-    if (spec.kind() != SyntheticSpec.Kind.GAUSSIAN) {
-      return null;
-    }
-    double features = spec.whole("features");
-    if (features > spec.rows() || spec.rows() * features * features > MAX_MULTIPLICATIONS) {
-      return null;
-    }
-    try {
-      return LeastSquares.solve(spec.generator(), spec.rows(), lambda).objective();
-    } catch (IllegalArgumentException e) {
-      return null; // singular, or nearly so: there is not one optimum
-    }
   }
 
   /** A test set that nobody asked for may be missing; whoever names one hears why it is. */

@@ -22,5 +22,5 @@ public interface Progress {
   void announce(String line);
 
   /** Returns a catalog dataset's file, downloading it if necessary. */
-  Fetch.Fetched fetch(dev.triptych.datasets.Dataset dataset, String split);
+  Fetch.Fetched fetch(dev.triptych.datasets.Catalogue.Dataset dataset, String split);
 }

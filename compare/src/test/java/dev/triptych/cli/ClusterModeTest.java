@@ -2,7 +2,6 @@ package dev.triptych.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.cli.output.ResultFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.spark.SparkConf;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.datasets.Catalogue;
-import dev.triptych.datasets.Dataset;
+import dev.triptych.datasets.Catalogue.Dataset;
 import dev.triptych.testing.DatasetMirror;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,6 @@ package dev.triptych.cli;
 import static org.apache.spark.sql.functions.expr;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.cli.output.ResultFolder;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

@@ -3,8 +3,6 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.triptych.cli.output.Location;
-import dev.triptych.cli.output.SavedPipeline;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.Sampled;

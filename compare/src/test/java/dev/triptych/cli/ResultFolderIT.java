@@ -3,8 +3,6 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.cli.output.Location;
-import dev.triptych.cli.output.SharedFolderCheck;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.testing.SharedCluster;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.datasets.Dataset;
+import dev.triptych.datasets.Catalogue.Dataset;
 import dev.triptych.datasets.Fetch;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;

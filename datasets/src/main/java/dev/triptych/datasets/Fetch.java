@@ -5,6 +5,8 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
 import dev.triptych.core.data.LabelRule;
+import dev.triptych.datasets.Catalogue.DataFile;
+import dev.triptych.datasets.Catalogue.Dataset;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,11 +64,6 @@ public record Fetch(Path folder, @Nullable String mirror, Duration maxSilence, P
     void received(String file, long bytes, long total);
   }
 
-  /** Tells nobody how far it is. */
-  public Fetch(Path folder, @Nullable String mirror, Duration maxSilence) {
-    this(folder, mirror, maxSilence, (file, bytes, total) -> {});
-  }
-
   /** The same, which tells how far it is. */
   public Fetch telling(Progress listener) {
     return new Fetch(folder, mirror, maxSilence, listener);
@@ -85,7 +82,11 @@ public record Fetch(Path folder, @Nullable String mirror, Duration maxSilence, P
             ? defaultFolder(Path.of(System.getProperty("user.home")))
             : Path.of(dir);
     String named = mirror == null ? environment.get(MIRROR_VARIABLE) : mirror;
-    return new Fetch(folder, named == null || named.isBlank() ? null : named, SILENCE);
+    return new Fetch(
+        folder,
+        named == null || named.isBlank() ? null : named,
+        SILENCE,
+        (file, bytes, total) -> {});
   }
 
   /** Falls back to the temporary folder in containers, whose users often have no home. */

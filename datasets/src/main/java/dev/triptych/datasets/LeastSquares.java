@@ -7,35 +7,36 @@ import dev.triptych.core.minimizer.Lbfgs.Evaluation;
 import dev.triptych.core.minimizer.NewtonCoordinates;
 import java.util.Arrays;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Minimum of F(w) = (1/2n) Σ (w·x_i − y_i)² + (λ/2)‖w‖² for moderate d, by Newton's method: one
- * step is exact up to rounding, and a second one takes care of that. F is quadratic, so F(w) −
- * F(w*) = ½ gᵀH⁻¹g exactly, g being the gradient at w.
+ * step is exact up to rounding, and a second one takes care of that.
  *
  * @param weights w*
  * @param objective F(w*)
- * @param gap ½ gᵀH⁻¹g, up to rounding
  */
-public record LeastSquares(double[] weights, double objective, double gap) {
-  private static final int MAX_FEATURES = 4000;
+@SuppressWarnings("ArrayRecordComponent") // Never compared.
+record LeastSquares(double[] weights, double objective) {
   private static final long ROWS_AT_ONCE = 1024;
 
   /**
-   * Solves; takes O(n d² + d³) and goes through the blocks four times.
+   * Solves for the first n rows in O(n d² + d³). They are made anew in each of four passes.
    *
-   * @throws IllegalArgumentException if d is above 4000, or XᵀX/n + λI is singular
+   * @return null if XᵀX/n + λI is singular, or nearly so
    */
-  public static LeastSquares solve(Iterable<ExampleBlock> blocks, double lambda) {
-    int d = blocks.iterator().next().numFeatures();
-    if (d > MAX_FEATURES) {
-      throw new IllegalArgumentException("at most " + MAX_FEATURES + " features, got " + d);
-    }
+  static @Nullable LeastSquares solve(ExampleGenerator generator, long n, double lambda) {
+    Iterable<ExampleBlock> blocks =
+        () ->
+            LongStream.iterate(0, from -> from < n, from -> from + ROWS_AT_ONCE)
+                .mapToObj(from -> generator.rows(from, Math.min(n, from + ROWS_AT_ONCE)))
+                .iterator();
+    int d = generator.numFeatures();
     double[] hessian = new double[d * d];
     double[] x = new double[d];
-    long n = 0;
+
     for (ExampleBlock block : blocks) {
-      n += block.numRows();
+
       for (int r = 0; r < block.numRows(); r++) {
         Arrays.fill(x, 0);
         block.addRow(r, 1, x);
@@ -48,7 +49,7 @@ public record LeastSquares(double[] weights, double objective, double gap) {
     }
     NewtonCoordinates coordinates = NewtonCoordinates.of(d, hessian);
     if (coordinates == null) {
-      throw new IllegalArgumentException("the normal equations are singular");
+      return null;
     }
     Evaluation objective = coordinates.of(objective(blocks, n, lambda));
     double[] u = new double[d];
@@ -57,9 +58,7 @@ public record LeastSquares(double[] weights, double objective, double gap) {
       objective.at(u, gradient);
       Fma.blas().daxpy(d, -1, gradient, 1, u, 1);
     }
-    double value = objective.at(u, gradient);
-    double gap = 0.5 * Fma.blas().ddot(d, gradient, 1, gradient, 1);
-    return new LeastSquares(coordinates.weights(u), value, gap);
+    return new LeastSquares(coordinates.weights(u), objective.at(u, gradient));
   }
 
   private static Evaluation objective(Iterable<ExampleBlock> blocks, long n, double lambda) {
@@ -76,23 +75,5 @@ public record LeastSquares(double[] weights, double objective, double gap) {
       double norm = Fma.blas().ddot(weights.length, weights, 1, weights, 1);
       return squares / (2 * n) + 0.5 * lambda * norm;
     };
-  }
-
-  /**
-   * Of rows 0 to {@code numRows} − 1 of a generator, which are made anew in each pass and never all
-   * kept.
-   *
-   * @throws IllegalArgumentException as for blocks
-   */
-  public static LeastSquares solve(ExampleGenerator generator, long numRows, double lambda) {
-    long numBlocks = (numRows + ROWS_AT_ONCE - 1) / ROWS_AT_ONCE;
-    return solve(
-        () ->
-            LongStream.range(0, numBlocks)
-                .mapToObj(
-                    b ->
-                        generator.rows(b * ROWS_AT_ONCE, Math.min(numRows, (b + 1) * ROWS_AT_ONCE)))
-                .iterator(),
-        lambda);
   }
 }

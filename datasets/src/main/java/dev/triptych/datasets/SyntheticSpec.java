@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A generated data set, written {@code synthetic:KIND,key=value,…}. {@link Kind} has the kinds,
@@ -28,6 +29,8 @@ public record SyntheticSpec(Kind kind, Map<String, Number> values) {
 
   private static final long MAX_ROWS = 1L << 40;
   private static final int MAX_FEATURES = Integer.MAX_VALUE - 8;
+
+  private static final double MAX_MULTIPLICATIONS = 1e9;
 
   public SyntheticSpec {
     values = Map.copyOf(values);
@@ -135,7 +138,7 @@ public record SyntheticSpec(Kind kind, Map<String, Number> values) {
   }
 
   /** A number of the spec. */
-  public double real(String key) {
+  private double real(String key) {
     return Objects.requireNonNull(values.get(key), key).doubleValue();
   }
 
@@ -155,9 +158,12 @@ public record SyntheticSpec(Kind kind, Map<String, Number> values) {
     };
   }
 
-  /** How rows are written to files. */
-  public RowText rowText() {
-    return isRatings() ? RowText.RATINGS : RowText.LIBSVM;
+  /** Returns the optimal objective of least squares, if it is unique and quick to compute. */
+  public @Nullable Double leastSquaresOptimum(double lambda) {
+    double d = kind == Kind.GAUSSIAN ? whole("features") : Double.POSITIVE_INFINITY;
+    boolean isQuick = d <= rows() && rows() * d * d <= MAX_MULTIPLICATIONS;
+    LeastSquares optimum = isQuick ? LeastSquares.solve(generator(), rows(), lambda) : null;
+    return optimum == null ? null : optimum.objective();
   }
 
   private int count(String key) {

@@ -8,6 +8,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.datasets.Catalogue.DataFile;
+import dev.triptych.datasets.Catalogue.Dataset;
+import dev.triptych.datasets.Catalogue.Optimum;
 import dev.triptych.testing.DatasetMirror;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -64,7 +67,12 @@ class CatalogueTest {
 
   @Test
   void aSetWhoseLicenceIsNotClearIsDescribedAndNotGivenOut() {
-    Fetch fetch = new Fetch(Path.of("nowhere"), "nowhere either", Duration.ofSeconds(1));
+    Fetch fetch =
+        new Fetch(
+            Path.of("nowhere"),
+            "nowhere either",
+            Duration.ofSeconds(1),
+            (name, bytes, total) -> {});
     assertThatThrownBy(() -> fetch.fetch(catalogue.named("news20"), "train"))
         .isInstanceOf(InvalidInputException.class)
         .hasMessage(

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.datasets.Catalogue.DataFile;
+import dev.triptych.datasets.Catalogue.Dataset;
 import dev.triptych.testing.DatasetMirror;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -201,7 +203,9 @@ class FetchIT {
     try {
       for (String from : List.of(address + "/good", mirrorFolder().toString())) {
         assertThatThrownBy(
-                () -> new Fetch(small, from, Duration.ofSeconds(5)).fetch(set(), "train"))
+                () ->
+                    new Fetch(small, from, Duration.ofSeconds(5), (name, bytes, total) -> {})
+                        .fetch(set(), "train"))
             .isInstanceOf(InvalidInputException.class)
             .hasMessage(small + ": cannot be written: No space left on device");
         assertThat(small.resolve("s")).isEmptyDirectory();
@@ -249,7 +253,10 @@ class FetchIT {
   void aFolderThatCannotBeWrittenIsNamed() throws IOException {
     Path file = Files.writeString(dir.resolve("file"), "in the way");
     assertThatThrownBy(
-            () -> new Fetch(file, address + "/good", Duration.ofSeconds(5)).fetch(set(), "train"))
+            () ->
+                new Fetch(
+                        file, address + "/good", Duration.ofSeconds(5), (name, bytes, total) -> {})
+                    .fetch(set(), "train"))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageStartingWith(file.resolve("s") + ": cannot be written: ");
     assertThat(requests).hasValue(0);
@@ -332,7 +339,7 @@ class FetchIT {
   }
 
   private Fetch fetch(@Nullable String mirror) {
-    return new Fetch(cache(), mirror, Duration.ofSeconds(1));
+    return new Fetch(cache(), mirror, Duration.ofSeconds(1), (name, bytes, total) -> {});
   }
 
   private Dataset set() {

@@ -12,7 +12,6 @@ import dev.triptych.core.model.WeightDecay;
 import dev.triptych.testing.Sampled;
 import java.util.Arrays;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,43 +111,34 @@ class GeneratorsTest {
   @Test
   void withoutNoiseTheTrueWeightsAreTheOptimumOfLeastSquares() {
     Gaussian generator = new Gaussian(20, 50, 0, false, 4);
-    LeastSquares optimum =
-        LeastSquares.solve(List.of(generator.rows(0, 300), generator.rows(300, 500)), 0);
+    LeastSquares optimum = LeastSquares.solve(generator, 500, 0);
     assertThat(optimum.objective()).isCloseTo(0, within(1e-20));
     assertThat(optimum.weights()).containsExactly(generator.weights(), within(1e-9));
   }
 
   @Test
-  void theOptimumOfAGeneratorIsThatOfItsRows() {
-    ExampleGenerator generator = generator("synthetic:gaussian,features=3");
-    LeastSquares ofRows = LeastSquares.solve(List.of(generator.rows(0, 2500)), 0.1);
-    LeastSquares streamed = LeastSquares.solve(generator, 2500, 0.1);
-    assertThat(streamed.objective()).isCloseTo(ofRows.objective(), within(1e-14));
-    assertThat(streamed.gap()).isBetween(0.0, 1e-25);
-  }
-
-  @Test
-  void theCertifiedOptimumIsBelowEveryNearbyPoint() {
-    List<ExampleBlock> blocks =
-        List.of(generator("synthetic:gaussian,features=8,noise=1").rows(0, 400));
+  void theOptimumIsBelowEveryNearbyPoint() {
+    ExampleGenerator generator = generator("synthetic:gaussian,features=8,noise=1");
+    ExampleBlock rows = generator.rows(0, 2500);
     double lambda = 0.01;
-    LeastSquares optimum = LeastSquares.solve(blocks, lambda);
-    assertThat(optimum.gap()).isBetween(0.0, 1e-25);
+    LeastSquares optimum = LeastSquares.solve(generator, 2500, lambda);
     for (int j = 0; j < 8; j++) {
       for (double step : new double[] {-1e-3, 1e-3}) {
         double[] w = optimum.weights().clone();
         w[j] += step;
         double value = 0;
         double squares = 0;
-        for (int r = 0; r < 400; r++) {
-          value += Math.pow(blocks.get(0).dot(r, w) - blocks.get(0).label(r), 2) / 800;
+        for (int r = 0; r < 2500; r++) {
+          value += Math.pow(rows.dot(r, w) - rows.label(r), 2) / 5000;
         }
         for (double x : w) {
           squares += x * x;
         }
         // The second derivative is at least λ.
         assertThat(value + lambda / 2 * squares)
-            .isGreaterThanOrEqualTo(optimum.objective() + lambda / 2 * step * step - 1e-15);
+            .isBetween(
+                optimum.objective() + lambda / 2 * step * step - 1e-15,
+                optimum.objective() + step * step);
       }
     }
   }

@@ -108,8 +108,7 @@ class RowTextTest {
       long[] bytes = {0};
       for (String arg : args) {
         SyntheticSpec spec = SyntheticSpec.parse(arg);
-        spec.rowText()
-            .lines(spec.generator(), 0, spec.rows(), true)
+        new RowText(spec.generator(), 0, spec.rows(), true)
             .forEachRemaining(lines -> bytes[0] += lines.length() + 1);
       }
       System.out.println(bytes[0]);
@@ -118,8 +117,7 @@ class RowTextTest {
 
   private static String text(SyntheticSpec spec, long from, long to) throws IOException {
     StringBuilder text = new StringBuilder();
-    spec.rowText()
-        .lines(spec.generator(), from, to, true)
+    new RowText(spec.generator(), from, to, true)
         .forEachRemaining(lines -> text.append(lines).append('\n'));
     return text.toString();
   }

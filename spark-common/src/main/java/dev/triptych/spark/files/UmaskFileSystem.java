@@ -14,15 +14,13 @@ import org.apache.hadoop.fs.permission.FsPermission;
 /**
  * Hadoop's local file system with the driver's umask, also in tasks. Hadoop's own ignores the
  * process's umask, and its setting for one would also change the permissions on HDFS.
- *
- * <p>Public only because Hadoop instantiates it.
  */
-public final class UmaskFileSystem extends LocalFileSystem {
+final class UmaskFileSystem extends LocalFileSystem {
   private static final String IMPLEMENTATION = "fs.file.impl";
   private static final String DRIVER_UMASK = "triptych.umask";
   private static final int USUAL_UMASK = FsPermission.DEFAULT_UMASK;
 
-  public UmaskFileSystem() {
+  UmaskFileSystem() {
     super(new Raw());
   }
 

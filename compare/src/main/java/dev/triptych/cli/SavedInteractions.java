@@ -1,10 +1,9 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.triptych.core.InvalidInputException;
 import dev.triptych.experiment.LoadedRatings;
 import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.table.InputSchema;
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param userColumn its name in the training data, as for the item
  */
-public record SavedInteractions(Location folder, String userColumn, String itemColumn) {
+record SavedInteractions(Location folder, String userColumn, String itemColumn) {
   private static final String FOLDER = "interactions";
   private static final String COLUMNS_FILE = "columns.json";
   private static final int VERSION = 1;
@@ -57,42 +56,39 @@ public record SavedInteractions(Location folder, String userColumn, String itemC
   }
 
   /** Finds them in the output folder of a training. */
-  public static SavedInteractions find(Location model) {
+  static SavedInteractions find(Location model) {
+    return ModelFiles.reading(model, () -> read(model));
+  }
+
+  private static SavedInteractions read(Location model) throws IOException {
     Location file = model.resolve(FOLDER).resolve(COLUMNS_FILE);
-    try {
-      require(model.exists(), "--model: %s: no such folder", model);
-      require(
-          file.exists(),
-          "--model: expected the --out folder of train --problem mf, but %s has no interactions; if an earlier release wrote it, train again",
-          model);
-      JsonNode columns = JSON.readTree(file.read());
-      require(
-          columns.path("version").asInt() == VERSION
-              && columns.hasNonNull("user")
-              && columns.hasNonNull("item"),
-          "--model: %s: expected format version %d; upgrade Triptych, or train again",
-          file,
-          VERSION);
-      return new SavedInteractions(
-          file.parent(), columns.get("user").asText(), columns.get("item").asText());
-    } catch (IOException e) {
-      throw InvalidInputException.because("--model: cannot read " + model, e);
-    }
+    require(model.exists(), "--model: %s: no such folder", model);
+    require(
+        file.exists(),
+        "--model: expected the --out folder of train --problem mf, but %s has no interactions; if an earlier release wrote it, train again",
+        model);
+    JsonNode columns = JSON.readTree(file.read());
+    require(
+        columns.path("version").asInt() == VERSION
+            && columns.hasNonNull("user")
+            && columns.hasNonNull("item"),
+        "--model: %s: expected format version %d; upgrade Triptych, or train again",
+        file,
+        VERSION);
+    return new SavedInteractions(
+        file.parent(), columns.get("user").asText(), columns.get("item").asText());
   }
 
   /** Returns the folder of a mode's factors; null stands for the only mode, or else sync. */
-  public Location weights(@Nullable String mode) throws IOException {
+  Location weights(@Nullable String mode) throws IOException {
     Location weights = folder.parent().resolve(ModelFiles.WEIGHTS);
     require(weights.exists(), "--model: %s: no such folder", weights);
     return weights.resolve(SavedPipeline.chosenMode(weights.list(), mode));
   }
 
   /** Reads {@code users} or {@code items}. */
-  public Dataset<Row> table(SparkSession spark, String name) {
-    try {
-      return spark.read().parquet(folder.resolve(name).url());
-    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      throw InvalidInputException.because("--model: cannot read " + folder.resolve(name), e);
-    }
+  Dataset<Row> table(SparkSession spark, String name) {
+    return ModelFiles.reading(
+        folder.resolve(name), () -> spark.read().parquet(folder.resolve(name).url()));
   }
 }

@@ -1,5 +1,6 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.LoadedProblem;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.PipelineModel;
@@ -28,7 +30,7 @@ import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.types.StructType;
 
 /** Saves trained weights as MLlib's own models, so that plain Spark serves them. */
-public final class ModelFiles {
+final class ModelFiles {
   static final String WEIGHTS = "weights";
 
   private ModelFiles() {}
@@ -40,7 +42,7 @@ public final class ModelFiles {
    *
    * @param fitted the model of the run, whose rank and penalty a plan may have chosen
    */
-  public static void save(
+  static void save(
       LoadedProblem problem,
       Model fitted,
       double[] weights,
@@ -105,6 +107,17 @@ public final class ModelFiles {
         log.isImplicit() ? Float.MAX_VALUE : log.training().max(),
         cold.model(true),
         cold.model(false));
+  }
+
+  /** Reads part of the folder of {@code --model}, and reports a failure as bad input. */
+  static <T> T reading(Location part, Callable<T> reader) {
+    try {
+      return reader.call();
+    } catch (InvalidInputException e) {
+      throw e;
+    } catch (Exception e) {
+      throw InvalidInputException.because("--model: cannot read " + part, e);
+    }
   }
 
   static PredictionModel<?, ?> mllib(FittedModel fitted) {

@@ -1,14 +1,14 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the command line's output. */
-public final class Text {
+final class Text {
   private Text() {}
 
   /** Formats independently of the default locale. */
-  public static String text(String format, @Nullable Object... values) {
+  static String text(String format, @Nullable Object... values) {
     return String.format(Locale.ROOT, format, values);
   }
 }

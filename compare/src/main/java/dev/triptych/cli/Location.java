@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * A file or folder of results. A URL is resolved by Hadoop; a plain path is always local, whatever
  * the cluster's default file system is.
  */
-public record Location(FileSystem files, Path path) {
+record Location(FileSystem files, Path path) {
   private static final Pattern URL = Pattern.compile("[a-zA-Z][\\w+.-]+:/.*");
 
   /** Resolves the value of an option, with the Hadoop settings among Spark's. */
-  public static Location of(String option, String name, SparkConf conf) {
+  static Location of(String option, String name, SparkConf conf) {
     return of(option, name, SparkHadoopUtil.get().newConfiguration(conf));
   }
 
@@ -50,26 +50,26 @@ public record Location(FileSystem files, Path path) {
     }
   }
 
-  public static boolean isRemote(String name) {
+  static boolean isRemote(String name) {
     return URL.matcher(name).matches() && !name.startsWith("file:");
   }
 
   /** Converts a plain path or a {@code file:} URL. */
-  public static java.nio.file.Path localPath(String name) {
+  static java.nio.file.Path localPath(String name) {
     return java.nio.file.Path.of(
         name.startsWith("file:/") ? new Path(name).toUri().getPath() : name);
   }
 
-  public Location resolve(String child) {
+  Location resolve(String child) {
     return new Location(files, new Path(path, new Path(null, null, "./" + child)));
   }
 
-  public Location parent() {
+  Location parent() {
     return new Location(files, path.getParent());
   }
 
   /** Returns the form that Spark's readers and writers take. It may contain a password. */
-  public String url() {
+  String url() {
     return path.toString();
   }
 
@@ -78,7 +78,7 @@ public record Location(FileSystem files, Path path) {
   }
 
   /** Resolves an {@code --out} that must not exist yet, and creates its folder. */
-  public static Location ofNew(String out, SparkConf conf) {
+  static Location ofNew(String out, SparkConf conf) {
     requireLasting("--out", out, conf);
     Location target = of("--out", out, conf);
     target.requireNew("--out");
@@ -96,7 +96,7 @@ public record Location(FileSystem files, Path path) {
   }
 
   /** Returns the names in this folder, sorted. */
-  public List<String> list() throws IOException {
+  List<String> list() throws IOException {
     return Arrays.stream(files.listStatus(path))
         .map(entry -> entry.getPath().getName())
         .sorted()
@@ -110,7 +110,7 @@ public record Location(FileSystem files, Path path) {
   }
 
   /** Writes or replaces a file. A failed write leaves the old content. */
-  public void write(String text) throws IOException {
+  void write(String text) throws IOException {
     Location temporary = hiddenSibling(".tmp");
     Location old = hiddenSibling(".old");
     try {
@@ -159,7 +159,7 @@ public record Location(FileSystem files, Path path) {
    *
    * @param name null for a default in the working folder
    */
-  public static void requireLasting(String option, @Nullable String name, SparkConf conf) {
+  static void requireLasting(String option, @Nullable String name, SparkConf conf) {
     // A driver's pod submits the application again, in client mode.
     boolean isClusterMode =
         conf.get("spark.submit.deployMode", "client").equals("cluster")

@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -22,11 +22,11 @@ import org.apache.spark.sql.types.DecimalType;
 import org.apache.spark.sql.types.StructField;
 
 /** Writes predictions in parallel, and publishes them complete or not at all. */
-public final class PredictionWriter {
+final class PredictionWriter {
   private PredictionWriter() {}
 
   /** Checks the value of {@code --out}. */
-  public static Location target(String out, SparkConf conf) throws IOException {
+  static Location target(String out, SparkConf conf) throws IOException {
     require(
         !out.matches("(?i).*\\.(tsv|txt|jsonl?|xlsx?|orc|gz|libsvm)"),
         "--out: expected a .csv file or a Parquet folder, got %s",
@@ -35,7 +35,7 @@ public final class PredictionWriter {
   }
 
   /** Writes one CSV file if the name ends in {@code .csv}, else a Parquet folder. */
-  public static void write(Dataset<Row> table, Location target) throws IOException {
+  static void write(Dataset<Row> table, Location target) throws IOException {
     try (StagedOutput output = new StagedOutput("--out", target)) {
       if (target.path().getName().toLowerCase(Locale.ROOT).endsWith(".csv")) {
         lines(table)

@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -21,11 +21,11 @@ import org.apache.spark.util.SerializableConfiguration;
  * Verifies that the driver sees what executors write to a folder. Otherwise Spark would report
  * success and leave the parts of a model scattered over the hosts.
  */
-public final class SharedFolderCheck {
+final class SharedFolderCheck {
   private SharedFolderCheck() {}
 
   /** Runs one small task per slot. Does nothing in local mode. */
-  public static void run(SparkContext spark, Location folder, Duration maxWait) throws IOException {
+  static void run(SparkContext spark, Location folder, Duration maxWait) throws IOException {
     if (spark.isLocal()) {
       return;
     }

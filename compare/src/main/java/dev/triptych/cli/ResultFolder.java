@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The folder that {@code --out} names, reserved for one command. Reports are written to a local
  * folder; if the target is on another file system, {@link #publish} copies them there.
  */
-public final class ResultFolder implements AutoCloseable {
+final class ResultFolder implements AutoCloseable {
   private static final String IN_USE = ".in-use";
 
   private final OutputDirectory local;
@@ -47,13 +47,13 @@ public final class ResultFolder implements AutoCloseable {
    * @param out path or Hadoop URL; null for the first free default name
    * @throws InvalidInputException if it is in use or cannot be written
    */
-  public static ResultFolder claim(@Nullable String out, SparkConf conf) {
+  static ResultFolder claim(@Nullable String out, SparkConf conf) {
     Location.requireLasting("--out", out, conf);
     return claim(out, SparkHadoopUtil.get().newConfiguration(conf), yarnApplication(conf));
   }
 
   /** As above, for the application with this ID, or for one that is never restarted. */
-  public static ResultFolder claim(
+  static ResultFolder claim(
       @Nullable String out, Configuration hadoop, @Nullable String application) {
     try {
       return out == null || !Location.isRemote(out)
@@ -100,22 +100,22 @@ public final class ResultFolder implements AutoCloseable {
   }
 
   /** Returns the folder for the driver's text files. */
-  public Path local() {
+  Path local() {
     return local.path();
   }
 
   /** Returns the folder that Spark writes models to. */
-  public Location target() {
+  Location target() {
     return target;
   }
 
   /** Names a file of the results for the user. */
-  public String shown(String file) {
+  String shown(String file) {
     return isRemote ? target.resolve(file).toString() : local().resolve(file).toString();
   }
 
   /** Makes the files in {@link #local} appear in the target. */
-  public void publish() throws IOException {
+  void publish() throws IOException {
     hasResults = true;
     if (!isRemote) {
       return;
@@ -152,7 +152,7 @@ public final class ResultFolder implements AutoCloseable {
    * Returns the ID with which YARN's cluster mode restarts a failed driver, or null elsewhere. It
    * is known before Spark starts.
    */
-  public static @Nullable String yarnApplication(SparkConf conf) {
+  static @Nullable String yarnApplication(SparkConf conf) {
     return conf.contains("spark.yarn.app.id") ? conf.get("spark.yarn.app.id") : null;
   }
 }

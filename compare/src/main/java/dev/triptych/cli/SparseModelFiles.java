@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import dev.triptych.async.train.ServedWeights;
 import dev.triptych.core.data.FeatureScaling;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Saves linear and softmax models that are too large for a dense vector. The driver saves a model
  * with one feature, and an executor replaces its one row of data by the non-zero weights.
  */
-public final class SparseModelFiles {
+final class SparseModelFiles {
   private SparseModelFiles() {}
 
   private interface Source extends Serializable {
@@ -36,13 +36,13 @@ public final class SparseModelFiles {
   }
 
   /** Saves weights that are on parameter servers, without passing them through the driver. */
-  public static void save(
+  static void save(
       Model model, LoadedProblem.Input input, ServedWeights weights, Location out, String run)
       throws IOException {
     write(model, input, weights::read, out, run);
   }
 
-  public static void save(
+  static void save(
       Model model, LoadedProblem.Input input, SparseWeights weights, Location out, String run)
       throws IOException {
     Shared<SparseWeights> shared =

@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import dev.triptych.core.InvalidInputException;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
 import java.util.List;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A pipeline in {@code OUT/pipeline/MODE}: MLlib's files, and beside them {@code input.json} with
  * the schema of the training data, which plain Spark ignores.
  */
-public record SavedPipeline(Location folder, InputSchema schema) {
+record SavedPipeline(Location folder, InputSchema schema) {
   static final String FOLDER = "pipeline";
 
   private static final String SCHEMA_FILE = "input.json";
@@ -61,27 +60,26 @@ public record SavedPipeline(Location folder, InputSchema schema) {
    * @param model the output folder of a training, or one pipeline in it
    * @param mode null for the only one, or else sync
    */
-  public static SavedPipeline find(Location model, @Nullable String mode) {
-    try {
-      require(model.exists(), "--model: %s: no such folder", model);
-      Location folder =
-          mode == null && model.resolve(SCHEMA_FILE).exists() ? model : choose(model, mode);
-      JsonNode file = JSON.readTree(folder.resolve(SCHEMA_FILE).read());
-      require(
-          file.path("version").asInt() >= 1
-              && file.path("version").asInt() <= VERSION
-              && file.hasNonNull("schema"),
-          "--model: %s: expected format version 1 to %d, got \"%s\"; upgrade Triptych, or train again",
-          folder.resolve(SCHEMA_FILE),
-          VERSION,
-          file.path("version").asText());
-      addDefaults(file.get("schema"), JSON.readTree(SCHEMA_DEFAULTS));
-      JsonNode defaults = JSON.readTree(FEATURE_DEFAULTS);
-      file.at("/schema/features").forEach(feature -> addDefaults(feature, defaults));
-      return new SavedPipeline(folder, JSON.treeToValue(file.get("schema"), InputSchema.class));
-    } catch (IOException e) {
-      throw InvalidInputException.because("--model: cannot read " + model, e);
-    }
+  static SavedPipeline find(Location model, @Nullable String mode) {
+    return ModelFiles.reading(model, () -> read(model, mode));
+  }
+
+  private static SavedPipeline read(Location model, @Nullable String mode) throws IOException {
+    require(model.exists(), "--model: %s: no such folder", model);
+    Location folder =
+        mode == null && model.resolve(SCHEMA_FILE).exists() ? model : choose(model, mode);
+    JsonNode file = JSON.readTree(folder.resolve(SCHEMA_FILE).read());
+    int version = file.path("version").asInt();
+    require(
+        version >= 1 && version <= VERSION && file.hasNonNull("schema"),
+        "--model: %s: expected format version 1 to %d, got \"%s\"; upgrade Triptych, or train again",
+        folder.resolve(SCHEMA_FILE),
+        VERSION,
+        file.path("version").asText());
+    addDefaults(file.get("schema"), JSON.readTree(SCHEMA_DEFAULTS));
+    JsonNode defaults = JSON.readTree(FEATURE_DEFAULTS);
+    file.at("/schema/features").forEach(feature -> addDefaults(feature, defaults));
+    return new SavedPipeline(folder, JSON.treeToValue(file.get("schema"), InputSchema.class));
   }
 
   private static Location choose(Location model, @Nullable String mode) throws IOException {
@@ -107,11 +105,7 @@ public record SavedPipeline(Location folder, InputSchema schema) {
     return chosen;
   }
 
-  public PipelineModel load() {
-    try {
-      return PipelineModel.load(folder.url());
-    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      throw InvalidInputException.because("--model: cannot read " + folder, e);
-    }
+  PipelineModel load() {
+    return ModelFiles.reading(folder, () -> PipelineModel.load(folder.url()));
   }
 }

@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.Arguments.check;
 

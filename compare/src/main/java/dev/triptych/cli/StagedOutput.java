@@ -1,4 +1,4 @@
-package dev.triptych.cli.output;
+package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
@@ -23,14 +23,14 @@ import scala.Tuple2;
  * A new file or folder that appears complete or not at all. Spark writes its parts into a hidden
  * folder beside it, which {@link #close} deletes.
  */
-public final class StagedOutput implements AutoCloseable {
+final class StagedOutput implements AutoCloseable {
   private final String option;
   private final Location target;
   private final Location staging;
   private final Location parts;
 
   /** Rejects a target that exists or cannot be written, naming the option. */
-  public StagedOutput(String option, Location target) throws IOException {
+  StagedOutput(String option, Location target) throws IOException {
     this.option = option;
     this.target = target;
     target.requireNew(option);
@@ -47,7 +47,7 @@ public final class StagedOutput implements AutoCloseable {
   }
 
   /** Writes a part per partition. Unlike a DataFrame's writer, it takes no seconds to start. */
-  public void saveText(JavaRDD<String> lines, boolean isCompressed) {
+  void saveText(JavaRDD<String> lines, boolean isCompressed) {
     JobConf job = new JobConf(HadoopConf.of(lines.context()));
     FileOutputFormat.setOutputCompressorClass(job, GzipCodec.class);
     FileOutputFormat.setCompressOutput(job, isCompressed);
@@ -57,7 +57,7 @@ public final class StagedOutput implements AutoCloseable {
   }
 
   /** Returns the files that Spark has written, in the order of their partitions. */
-  public List<Location> parts() throws IOException {
+  List<Location> parts() throws IOException {
     return parts.list().stream()
         .filter(name -> name.startsWith("part-"))
         .sorted(Comparator.comparingInt(String::length))
@@ -71,7 +71,7 @@ public final class StagedOutput implements AutoCloseable {
   }
 
   /** Publishes a folder that has only the parts, named {@code part-00000} and this suffix. */
-  public void publishParts(String suffix) throws IOException {
+  void publishParts(String suffix) throws IOException {
     Location folder = staging.resolve("renamed");
     target.files().mkdirs(folder.path());
     int number = 0;
@@ -82,7 +82,7 @@ public final class StagedOutput implements AutoCloseable {
   }
 
   /** Publishes one file. Compressed parts can be joined too (RFC 1952, section 2.2). */
-  public void publishJoined(String header) throws IOException {
+  void publishJoined(String header) throws IOException {
     Location file = staging.resolve("joined");
     try (OutputStream out = target.files().create(file.path())) {
       out.write(header.getBytes(StandardCharsets.UTF_8));
