@@ -38,13 +38,30 @@ record Calibrator(RunsFile file, Model model, Costs costs, boolean measuresMessa
   private static final String ALL_REDUCE = Calibration.sync("all-reduce");
   private static final Costs.Software NO_SOFTWARE = new Costs.Software(0, 0, 0, 0, 0, 0);
 
+  /**
+   * How the messages of a run depend on its local work.
+   *
+   * @param suffix of its plan's name in a calibration
+   * @param pulled the share of a parameter server's bytes that are weights
+   * @param agreements empty all-reduces before each sum
+   */
+  private record Traffic(String suffix, double pulled, int agreements) {
+    static final Traffic OF_WORKERS = new Traffic("", 0.5, 0);
+
+    /** Replicas pull float32 and push int8, and first agree on the rows to send. */
+    static final Traffic OF_REPLICAS = new Traffic(LocalSteps.COSTS_SUFFIX, 0.8, 1);
+
+    static Traffic of(Run run) {
+      return run.settings().containsKey(LocalSteps.CORES) ? OF_REPLICAS : OF_WORKERS;
+    }
+  }
+
   /** Returns null if no run had a core for each worker and no artificial delays. */
   @Nullable Calibration calibration() {
     Map<String, Correction> plans = new HashMap<>();
     file.runs().stream()
         .filter(this::isUsable)
-        .collect(
-            groupingBy(run -> hasReplicas(run) ? Calibration.ofReplicas(plan(run)) : plan(run)))
+        .collect(groupingBy(run -> plan(run) + Traffic.of(run).suffix))
         .forEach((plan, runs) -> plans.put(plan, median(runs.stream().map(this::of).toList())));
     // The aggregations differ in their messages alone.
     Correction sync = plans.getOrDefault(ALL_REDUCE, plans.get(TREE));
@@ -76,10 +93,6 @@ record Calibrator(RunsFile file, Model model, Costs costs, boolean measuresMessa
         ? file.fits() != null && !run.mode().equals("sync")
         : run.trace().stream()
             .noneMatch(point -> Phase.REFINEMENT.optionName().equals(point.phase()));
-  }
-
-  private static boolean hasReplicas(Run run) {
-    return run.settings().containsKey(LocalSteps.CORES);
   }
 
   private static int coresPerWorker(Run run) {
@@ -134,25 +147,24 @@ record Calibrator(RunsFile file, Model model, Costs costs, boolean measuresMessa
     Costs.Network network = costs.network();
     double values = bytes / numWorkers / Double.BYTES;
     if (plan.equals(Calibration.ASYNC)) {
-      // All pulls cross the server's link. They are half of the bytes, or float32 beside int8.
-      double pulled = hasReplicas(run) ? 0.8 : 0.5;
+      // All pulls cross the server's link.
       return software.push()
           + software.value() * values / 2
           + 2 * network.latency()
-          + pulled * bytes / network.bandwidth();
+          + Traffic.of(run).pulled * bytes / network.bandwidth();
     } else if (plan.equals(Calibration.GOSSIP)) {
       return software.gossip()
           + software.value() * values
           + network.latency()
           + bytes / numWorkers / network.bandwidth();
     }
-    VirtualCluster cluster = new VirtualCluster(costs, plan, Stragglers.none(), numWorkers, 1, 0);
-    int length =
-        (int) (plan.equals(TREE) ? values / 2 : values * numWorkers / 2 / (numWorkers - 1));
-    // Replicas first agree on the rows to send.
-    long first = hasReplicas(run) ? cluster.allReduce(0) : 0;
-    return (plan.equals(TREE) ? cluster.job(length, length) : first + cluster.allReduce(length))
-        / 1e9;
+    VirtualCluster cluster =
+        new VirtualCluster(costs, plan, Stragglers.none(), numWorkers, 1, 0, 1);
+    if (plan.equals(TREE)) {
+      return cluster.job((int) (values / 2), (int) (values / 2)) / 1e9;
+    }
+    int length = (int) (values * numWorkers / 2 / (numWorkers - 1));
+    return (Traffic.of(run).agreements * cluster.allReduce(0) + cluster.allReduce(length)) / 1e9;
   }
 
   /** Extends the line through the first and the last point after the start back to epoch 0. */

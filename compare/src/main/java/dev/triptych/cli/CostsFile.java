@@ -4,10 +4,11 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Calibration.Correction;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.core.virtual.Scatter;
+import dev.triptych.core.virtual.Costs.Scatter;
 import dev.triptych.sync.Aggregation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ final class CostsFile {
       Stream.concat(
               Arrays.stream(Aggregation.values()).map(each -> Calibration.sync(each.optionName())),
               Stream.of(Calibration.MODEL_PARALLEL, Calibration.ASYNC, Calibration.GOSSIP))
-          .flatMap(plan -> Stream.of(plan, Calibration.ofReplicas(plan)))
+          .flatMap(plan -> Stream.of(plan, plan + LocalSteps.COSTS_SUFFIX))
           .toList();
 
   private CostsFile() {}

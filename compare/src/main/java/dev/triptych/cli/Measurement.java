@@ -17,7 +17,7 @@ import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.core.virtual.Scatter;
+import dev.triptych.core.virtual.Costs.Scatter;
 import dev.triptych.core.virtual.VirtualCluster;
 import dev.triptych.datasets.SyntheticSpec;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Calibration.Correction;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.core.virtual.Scatter;
+import dev.triptych.core.virtual.Costs.Scatter;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;

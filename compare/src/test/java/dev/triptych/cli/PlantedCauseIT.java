@@ -3,7 +3,7 @@ package dev.triptych.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.core.virtual.Scatter;
+import dev.triptych.core.virtual.Costs.Scatter;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.io.PrintWriter;

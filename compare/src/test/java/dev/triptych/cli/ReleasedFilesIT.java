@@ -10,7 +10,7 @@ import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.server.ParameterServer;
 import dev.triptych.async.server.ServerSettings;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.core.virtual.Scatter;
+import dev.triptych.core.virtual.Costs.Scatter;
 import dev.triptych.ml.classification.LinearSVC;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.testing.SparkSessions;

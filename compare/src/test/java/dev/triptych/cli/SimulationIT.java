@@ -21,7 +21,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.core.virtual.Scatter;
+import dev.triptych.core.virtual.Costs.Scatter;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.train.GossipGraph;
 import dev.triptych.gossip.train.GossipSettings;

@@ -2,7 +2,6 @@ package dev.triptych.core.virtual;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.core.training.LocalSteps;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,11 +25,6 @@ public record Calibration(long numWeights, Map<String, Correction> plans) {
   /** Returns the name of data-parallel sync mode with an aggregation, such as {@code tree}. */
   public static String sync(String aggregation) {
     return "sync-" + aggregation;
-  }
-
-  /** Returns the name of a plan when replicas take its steps. */
-  public static String ofReplicas(String plan) {
-    return plan + LocalSteps.COSTS_SUFFIX;
   }
 
   /**

@@ -36,17 +36,14 @@ public final class VirtualCluster {
   private final LinkBytes traffic = new LinkBytes();
 
   /**
+   * Creates a cluster at time 0.
+   *
    * @param plan whose {@link Calibration} applies, if the costs have one
    * @param stragglers who is slowed down besides
    * @param numServers hosts without workers, at least the driver's
    * @param seed of what varies
    */
   public VirtualCluster(
-      Costs costs, String plan, Stragglers stragglers, int numWorkers, int numServers, long seed) {
-    this(costs, plan, stragglers, numWorkers, numServers, seed, 1);
-  }
-
-  private VirtualCluster(
       Costs costs,
       String plan,
       Stragglers stragglers,

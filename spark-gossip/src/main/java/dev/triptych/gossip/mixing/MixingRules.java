@@ -1,10 +1,13 @@
 package dev.triptych.gossip.mixing;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
+import dev.triptych.core.Suggestion;
 import dev.triptych.gossip.topology.Topology;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -41,12 +44,8 @@ public final class MixingRules {
    * @throws InvalidInputException if there is none
    */
   public static MixingRule byName(String name) {
-    MixingRule rule = ALL.get(name);
-    if (rule == null) {
-      throw new InvalidInputException(
-          "unknown mixing '%s': expected one of %s".formatted(name, String.join(", ", names())));
-    }
-    return rule;
+    Suggestion.requireOneOf(Setting.MIXING, name, names());
+    return Objects.requireNonNull(ALL.get(name));
   }
 
   /**

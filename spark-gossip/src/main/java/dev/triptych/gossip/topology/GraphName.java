@@ -3,6 +3,7 @@ package dev.triptych.gossip.topology;
 import dev.triptych.core.InvalidInputException;
 import java.util.Arrays;
 import java.util.List;
+import org.apache.commons.lang3.math.NumberUtils;
 
 /**
  * A graph's name with its arguments, {@code name:argument:argument}, as on the command line.
@@ -46,15 +47,11 @@ public record GraphName(String text, String name, List<String> arguments) {
       return otherwise;
     }
     String argument = arguments.get(index);
-    try {
-      double value = Double.parseDouble(argument);
-      if (value >= 0 && value <= 1) {
-        return value;
-      }
-    } catch (NumberFormatException e) {
-      // Said below, as for a number outside.
+    double value = NumberUtils.toDouble(argument, Double.NaN);
+    if (!(value >= 0 && value <= 1)) {
+      throw expected("a probability in [0, 1], got '" + argument + "'");
     }
-    throw expected("a probability in [0, 1], got '" + argument + "'");
+    return value;
   }
 
   /** Two whole numbers {@code AxB}. */
@@ -69,15 +66,11 @@ public record GraphName(String text, String name, List<String> arguments) {
   }
 
   private int number(String argument, String what, int least, int most) {
-    try {
-      int value = Integer.parseInt(argument);
-      if (value >= least && value <= most) {
-        return value;
-      }
-    } catch (NumberFormatException e) {
-      // Said below, as for a number outside.
+    int value = NumberUtils.toInt(argument, least - 1);
+    if (value < least || value > most) {
+      throw expected("a %s of %d to %d, got '%s'".formatted(what, least, most, argument));
     }
-    throw expected("a %s of %d to %d, got '%s'".formatted(what, least, most, argument));
+    return value;
   }
 
   /** Says in one line what was expected of this name. */

@@ -1,5 +1,8 @@
 package dev.triptych.gossip.topology;
 
+import static org.apache.commons.lang3.ArrayUtils.contains;
+import static org.apache.commons.lang3.ArrayUtils.indexOf;
+
 import dev.triptych.core.InvalidInputException;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,22 +74,13 @@ final class RandomGraphs {
       int cd = random.nextInt(degree);
       int d = neighbours[c][cd];
       boolean fourNodes = a != c && a != d && b != c && b != d;
-      if (fourNodes && position(neighbours[a], d) < 0 && position(neighbours[c], b) < 0) {
-        neighbours[b][position(neighbours[b], a)] = c;
-        neighbours[d][position(neighbours[d], c)] = a;
+      if (fourNodes && !contains(neighbours[a], d) && !contains(neighbours[c], b)) {
+        neighbours[b][indexOf(neighbours[b], a)] = c;
+        neighbours[d][indexOf(neighbours[d], c)] = a;
         neighbours[a][ab] = d;
         neighbours[c][cd] = b;
       }
     }
-  }
-
-  private static int position(int[] row, int node) {
-    for (int k = 0; k < row.length; k++) {
-      if (row[k] == node) {
-        return k;
-      }
-    }
-    return -1;
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.triptych.gossip.rounds.EpochReply;
 import dev.triptych.gossip.rounds.EpochReply.Answer;
 import dev.triptych.gossip.rounds.EpochRequest;
 import dev.triptych.gossip.rounds.EpochRequest.Complaint;
+import dev.triptych.gossip.train.EarlyEnd.SegmentEnd;
 import dev.triptych.gossip.train.SegmentCoordinator.Claim;
 import dev.triptych.gossip.train.SegmentCoordinator.Reserve;
 import dev.triptych.gossip.train.SegmentCoordinator.Tells;

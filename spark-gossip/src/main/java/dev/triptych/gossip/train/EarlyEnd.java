@@ -1,6 +1,7 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.rdd.Decommissioning;
 import java.util.Collections;
 import java.util.HashMap;
@@ -8,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.spark.SparkContext;
+import org.apache.spark.SparkEnv;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,6 +113,66 @@ final class EarlyEnd implements AutoCloseable {
   public void close() {
     if (ticker != null) {
       ticker.close();
+    }
+  }
+
+  /** A task's side, which tells its nodes where their segment ends. Thread-safe. */
+  static final class SegmentEnd {
+    private final Segment segment;
+    private final List<Integer> nodes;
+    private final String executor = SparkEnv.get().executorId();
+    private long latestBegun;
+    private long proposal = NONE;
+    private long decided = NONE;
+    private boolean isLeaving;
+
+    SegmentEnd(Segment segment, int[] nodes) {
+      this.segment = segment;
+      this.nodes = IntStream.of(nodes).boxed().toList();
+      this.latestBegun = segment.first();
+    }
+
+    synchronized Poll poll() {
+      return new Poll(executor, nodes, proposal);
+    }
+
+    synchronized void hear(Reply reply) {
+      isLeaving |= reply.isLeaving();
+      if (reply.end() != NONE) {
+        decided = reply.end();
+        notifyAll();
+      } else if (reply.wantsProposal() && proposal == NONE) {
+        proposal = latestBegun + 1;
+      }
+    }
+
+    /** Returns true if a round belongs to the segment. Waits while that is undecided. */
+    synchronized boolean mayBegin(long round) throws InterruptedException {
+      long deadline = System.nanoTime() + segment.run().maxWait().toNanos();
+      while (decided == NONE && proposal != NONE && round >= proposal && round < segment.end()) {
+        long left = deadline - System.nanoTime();
+        if (left <= 0) {
+          throw new IllegalStateException(
+              "timed out in round " + round + " waiting for the driver to end the segment");
+        }
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+      }
+      latestBegun = Math.max(latestBegun, round);
+      return round < update();
+    }
+
+    /** Returns the update at which the segment ends, as far as this task knows. */
+    synchronized long update() {
+      return decided == NONE ? segment.end() : decided;
+    }
+
+    boolean isEarly() {
+      return update() < segment.end();
+    }
+
+    /** Returns where this task leaves large results: never on an executor that is about to exit. */
+    synchronized BlockStore output() {
+      return isLeaving ? segment.output().onDriver() : segment.output();
     }
   }
 }

@@ -52,9 +52,6 @@ public record GossipGraph(Topology topology, MixingSequence mixing) implements S
       return new GossipGraph(mixing.union(nameOrFile), mixing);
     }
     Topology topology = fixed(nameOrFile, numNodes);
-    if (rule != null) {
-      Suggestion.requireOneOf(Setting.MIXING, rule, MixingRules.names());
-    }
     MixingRule chosen = rule == null ? MixingRules.defaultFor(topology) : MixingRules.byName(rule);
     return new GossipGraph(topology, MixingSequence.constant(chosen.weights(topology)));
   }

@@ -6,6 +6,7 @@ import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.GossipNode;
 import dev.triptych.gossip.rounds.Neighbourhood;
+import dev.triptych.gossip.train.EarlyEnd.SegmentEnd;
 import dev.triptych.spark.worker.LentCores;
 import dev.triptych.spark.worker.Worker;
 
