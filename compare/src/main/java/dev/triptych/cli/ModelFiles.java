@@ -5,16 +5,12 @@ import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.model.Model;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.LoadedRatings;
-import dev.triptych.ml.recommendation.RatingProblem;
-import dev.triptych.spark.data.Ratings;
-import dev.triptych.spark.model.ColdStart;
 import dev.triptych.spark.model.MllibModels;
 import dev.triptych.spark.table.InputSchema;
 import dev.triptych.spark.table.ServingPipeline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -55,18 +51,12 @@ final class ModelFiles {
     Model model = problem.objective().model();
     InputSchema schema = problem.input().schema();
     FeatureScaling scaling = problem.input().scaling();
-    Ratings ratings = problem.ratings();
     Supplier<PipelineModel> pipeline;
-    RatingProblem grouped = problem.grouped();
     LoadedRatings log = problem.log();
     if (log != null) {
-      ALSModel als =
-          grouped != null
-              ? grouped.model(fitted, weights, spark)
-              : RatingProblem.model(Objects.requireNonNull(ratings), model, weights, spark);
-      als.setUserCol("user").setItemCol("item").setColdStartStrategy("nan");
+      ALSModel als = log.model(problem, fitted, weights);
       als.write().overwrite().save(path);
-      pipeline = () -> pipeline(spark, schema, als, log);
+      pipeline = () -> log.pipeline(als);
     } else if (MllibModels.of(model, weights).isPresent()) {
       FittedModel trained = new FittedModel(model, weights);
       FittedModel raw = scaling == null ? trained : trained.unscaled(scaling);
@@ -92,21 +82,6 @@ final class ModelFiles {
       new SavedPipeline(folder, problem.ranksItems() ? schema.withoutLabel() : schema)
           .writeSchema();
     }
-  }
-
-  /** Ratings stay within their range, and preferences have none. */
-  private static PipelineModel pipeline(
-      SparkSession spark, InputSchema schema, ALSModel als, LoadedRatings log) {
-    ColdStart cold = log.coldStart();
-    return ServingPipeline.ofRatings(
-        spark,
-        schema,
-        als,
-        cold.otherwise(),
-        log.isImplicit() ? -Float.MAX_VALUE : log.training().min(),
-        log.isImplicit() ? Float.MAX_VALUE : log.training().max(),
-        cold.model(true),
-        cold.model(false));
   }
 
   /** Reads part of the folder of {@code --model}, and reports a failure as bad input. */

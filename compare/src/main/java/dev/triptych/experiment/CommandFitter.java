@@ -1,13 +1,14 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.metrics.FitQuality.FoldedLoss;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.report.FitQuality;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.EncodedRows;
 import dev.triptych.spark.rdd.Broadcasts;

@@ -139,8 +139,8 @@ public final class ComparedEstimator {
     own.clear(own.checkpointDir()).clear(own.resumeFrom());
     own.setNumWorkers(workers.value());
     own.setSeed(experiment.seed());
-    if (experiment.epochs() != null) {
-      ((Trainable<?>) own).limitIterations((int) Math.ceil(experiment.epochs()));
+    if (experiment.epochs() != null && own.iteratesInEpochs()) {
+      own.set("maxIter", (int) Math.ceil(experiment.epochs()));
     }
     boolean caches = experiment.timesWholeFits() && !rows.storageLevel().isValid();
     Runnable uncache =

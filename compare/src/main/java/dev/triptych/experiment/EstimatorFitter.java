@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
@@ -18,7 +19,6 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
-import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -78,10 +78,10 @@ final class EstimatorFitter implements Fitter {
     return new Result(
         new Trained(run != null ? run : direct(mode, params.getSeed()), null, null),
         new Recipe(null, call, List.of()),
-        () -> heldOut == null ? null : ModelQuality.of(estimator, model, ofWarmUp, heldOut));
+        () -> quality(model));
   }
 
-  /** The baseline is never recommended, and its word vectors cannot be scored. */
+  /** The baseline is never recommended. */
   private Result fitByMllib(long seed, Dataset<Row> data) {
     Estimator<?> estimator = compared.given().mllib();
     if (estimator.hasParam("seed")) {
@@ -92,10 +92,11 @@ final class EstimatorFitter implements Fitter {
     return new Result(
         new Trained(direct(Mode.MLLIB, seed), null, null),
         new Recipe(null, null, List.of()),
-        () ->
-            heldOut == null || model instanceof Word2VecModel
-                ? null
-                : ModelQuality.of(estimator, model, ofWarmUp, heldOut));
+        () -> quality(model));
+  }
+
+  private @Nullable FitQuality quality(Model<?> model) {
+    return heldOut == null ? null : compared.given().quality(model, ofWarmUp, heldOut);
   }
 
   /** Returns what differs from the estimator as given. */

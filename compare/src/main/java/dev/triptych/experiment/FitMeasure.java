@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.DataSummary;
@@ -13,7 +14,6 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.experiment.Scheduler.Need;
 import dev.triptych.experiment.Scheduler.Round;
 import dev.triptych.ml.training.FitClock;
-import dev.triptych.report.FitQuality;
 import dev.triptych.report.Question;
 import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;

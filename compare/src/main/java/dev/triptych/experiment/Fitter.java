@@ -1,7 +1,7 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.plan.Choice;
-import dev.triptych.report.FitQuality;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
 import java.util.function.Supplier;

@@ -90,7 +90,7 @@ record ProblemLoader(
             new InputNotes(),
             limit);
     ProblemLoader load = new ProblemLoader(experiment, loader, named, defaults, request, numSlots);
-    return problem.model().isRatings() ? new RatingsProblemLoader(load).problem() : load.examples();
+    return problem.model().isRatings() ? RatingsProblemLoader.problem(load) : load.examples();
   }
 
   /** Returns the loader that a training on the same input would have. */

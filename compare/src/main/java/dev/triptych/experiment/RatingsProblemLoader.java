@@ -7,6 +7,7 @@ import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.family.ratings.RatingsPlan;
+import dev.triptych.core.family.ratings.RatingsPlan.Solver;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
@@ -15,18 +16,16 @@ import dev.triptych.core.plan.Generalization;
 import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.recommendation.ALS;
 import dev.triptych.ml.recommendation.RatingProblem;
-import dev.triptych.spark.data.RatingSource;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Loads {@code --problem mf} for the solver that the planner chooses. */
-record RatingsProblemLoader(ProblemLoader load) {
+record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<Solver> solver) {
   private static final double HELD_OUT = 0.2;
 
   /** Options that mean something only to the solver that steps on single ratings. */
@@ -42,54 +41,41 @@ record RatingsProblemLoader(ProblemLoader load) {
           "--tolerance",
           "--local-passes");
 
-  LoadedProblem problem() {
+  static LoadedProblem problem(ProblemLoader load) {
     Experiment experiment = load.experiment();
-    ProblemSpec problem = experiment.problem();
-    RatingSource source =
-        load.named().openRatings(load.loader(), problem.test(), problem.isImplicit());
-    double share =
-        problem.isGenerated() ? 0 : Objects.requireNonNullElse(problem.holdoutShare(), HELD_OUT);
-    RatingSource.Tables tables = source.asTables(experiment.seed(), share);
-    RatingTable read = tables.training();
-    FeedbackPlan feedback;
-    try {
-      feedback =
-          FeedbackPlan.of(
-              problem.isImplicit(), source.schema().label(), read.min(), read.mean(), read.max());
-    } catch (InvalidInputException e) {
-      tables.close();
-      throw e;
-    }
+    ProblemSpec spec = experiment.problem();
     LoadedRatings ratings =
-        LoadedRatings.of(load.loader().spark(), source, tables, feedback, load.loader().notes());
+        LoadedRatings.read(
+            load.loader(),
+            load.named().openRatings(load.loader(), spec.test(), spec.isImplicit()),
+            spec.isGenerated() ? 0 : Objects.requireNonNullElse(spec.holdoutShare(), HELD_OUT),
+            spec.isImplicit());
     try {
-      Choice<RatingsPlan.Solver> solver = solver(ratings);
-      LoadedProblem loaded = layOut(source, ratings, share, solver, feedback, null);
+      Choice<Solver> solver = solver(load, ratings);
+      LoadedProblem loaded = new RatingsProblemLoader(load, ratings, solver).owning(null);
       if (!experiment.compares() && experiment.savesModels() && ratings.holdsOutPairs()) {
-        RatingProblem tested = loaded.grouped();
         ratings.refitWith(
-            () -> {
-              LoadedRatings all = ratings.withHeldOutPairs();
-              LoadedProblem whole =
-                  new RatingsProblemLoader(load.of(experiment.withoutCheckpoints()))
-                      .layOut(source, all, 0, solver, feedback, tested);
-              return closing(whole, all);
-            });
+            () ->
+                new RatingsProblemLoader(
+                        load.of(experiment.withoutCheckpoints()),
+                        ratings.withHeldOutPairs(),
+                        solver)
+                    .owning(loaded.grouped()));
         load.loader().notes().add("Saved model", "fitted again on all pairs after the test");
       }
       return load.withFitter(
-          closing(loaded, ratings),
+          loaded,
           null,
-          (training, unused) ->
-              new RatingsProblemLoader(training)
-                  .layOut(source, ratings, share, solver, feedback, null));
+          (training, unused) -> new RatingsProblemLoader(training, ratings, solver).layOut(null));
     } catch (InvalidInputException e) {
       ratings.close();
       throw e;
     }
   }
 
-  private static LoadedProblem closing(LoadedProblem problem, LoadedRatings ratings) {
+  /** Like {@link #layOut}, for a problem that also closes the ratings. */
+  private LoadedProblem owning(@Nullable RatingProblem tested) {
+    LoadedProblem problem = layOut(tested);
     return problem.with(
         () -> {
           problem.close();
@@ -99,37 +85,29 @@ record RatingsProblemLoader(ProblemLoader load) {
   }
 
   /** Lays out the ratings for their solver. A problem that was tested passes on its penalty. */
-  private LoadedProblem layOut(
-      RatingSource source,
-      LoadedRatings ratings,
-      double share,
-      Choice<RatingsPlan.Solver> solver,
-      FeedbackPlan feedback,
-      @Nullable RatingProblem tested) {
-    return solver.value() == RatingsPlan.Solver.BY_RATING
-        ? byRating(source, ratings, share, solver)
-        : grouped(source, ratings, feedback, tested);
+  private LoadedProblem layOut(@Nullable RatingProblem tested) {
+    return solver.value() == Solver.BY_RATING ? byRating() : grouped(tested);
   }
 
   /** MLlib's solver is no mode of a command, so single ratings replace it. */
-  private Choice<RatingsPlan.Solver> solver(LoadedRatings ratings) {
+  private static Choice<Solver> solver(ProblemLoader load, LoadedRatings ratings) {
     Experiment experiment = load.experiment();
     if (ratings.isImplicit()) {
       refuseSingleRatings(experiment);
     }
     Requests requests = new Requests(experiment);
-    Choice<RatingsPlan.Solver> solver =
+    Choice<Solver> solver =
         RatingsPlan.ofGradients(
             Variant.all(experiment).stream()
                 .map(each -> requests.of(each, experiment.run().budget(), null))
                 .toList(),
             RatingLoss.ofMllib(ratings.isImplicit(), FeedbackPlan.ALPHA, 0),
-            settingOfSingleRatings(),
+            settingOfSingleRatings(experiment),
             load.resumedManifest());
-    Choice<RatingsPlan.Solver> sync =
+    Choice<Solver> sync =
         RatingProblem.syncSolver(ratings.training(), experiment.problem().model().factors(), false);
-    if (solver.value() == RatingsPlan.Solver.BY_RATING
-        || sync.value() == RatingsPlan.Solver.ALTERNATING
+    if (solver.value() == Solver.BY_RATING
+        || sync.value() == Solver.ALTERNATING
         || !experiment.modes().contains(Mode.SYNC)) {
       return solver;
     }
@@ -137,11 +115,11 @@ record RatingsProblemLoader(ProblemLoader load) {
         !ratings.isImplicit(),
         "--problem mf: %s in sync mode; add memory, or lower --factors",
         sync.reason());
-    return new Choice<>(RatingsPlan.Solver.BY_RATING, sync.reason());
+    return new Choice<>(Solver.BY_RATING, sync.reason());
   }
 
   /** Refuses what needs single ratings, or an error on them. */
-  private void refuseSingleRatings(Experiment experiment) {
+  private static void refuseSingleRatings(Experiment experiment) {
     require(
         experiment.simulated() == null,
         "--problem mf: implicit feedback cannot be simulated; use compare, or fit ratings with --feedback explicit");
@@ -150,69 +128,14 @@ record RatingsProblemLoader(ProblemLoader load) {
             ? "--target " + experiment.target().quality()
             : !experiment.compares() && experiment.problem().hasValidation()
                 ? "--validation"
-                : settingOfSingleRatings();
+                : settingOfSingleRatings(experiment);
     require(
         setting == null,
         "%s: not supported with implicit feedback; omit it, or fit ratings with --feedback explicit",
         setting);
   }
 
-  private LoadedProblem grouped(
-      RatingSource source,
-      LoadedRatings loaded,
-      FeedbackPlan feedback,
-      @Nullable RatingProblem tested) {
-    Experiment experiment = load.experiment();
-    ModelSpec model = experiment.problem().model();
-    RatingTable table = loaded.training();
-    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.seed());
-    if (experiment.arguments().has("--lambda")) {
-      als.setRegParam(model.lambda());
-    } else if (loaded.isImplicit() && tested != null) {
-      als.setRegParam(tested.regParam());
-    }
-    Generalization generalization = Requests.generalization(experiment);
-    Map<String, String> facts = new LinkedHashMap<>(sizes(table.numUsers(), table.numItems()));
-    if (loaded.isImplicit()) {
-      als.setImplicitPrefs(true).setAlpha(FeedbackPlan.ALPHA);
-      generalization =
-          new Generalization(
-              false,
-              false,
-              experiment.mayValidate() ? experiment.problem().validationShare() : (Double) 0.0,
-              null,
-              true,
-              true,
-              null,
-              null);
-      facts.put("feedback", "implicit");
-      load.loader()
-          .notes()
-          .add(
-              "Feedback", feedback.hasValues() ? "implicit, from counts" : "implicit, from events");
-    }
-    if (experiment.epochs() != null) {
-      als.setMaxIter((int) Math.ceil(experiment.epochs()));
-    }
-    Choice<Integer> workers =
-        ProblemLoader.workers(experiment, load.request().workers(), load.numSlots());
-    RatingProblem ratings =
-        new RatingProblem(als, table, workers, load.request(), load.resumedManifest());
-    if (loaded.isImplicit()) {
-      ratings.planFeedback(feedback);
-    }
-    TrainingProblem training = ratings.problem(generalization);
-    return load.problem(
-        training,
-        new LoadedProblem.Input(training.rows().apply(load.request()), source.schema(), null, null),
-        null,
-        facts,
-        loaded,
-        ratings::close);
-  }
-
-  private @Nullable String settingOfSingleRatings() {
-    Experiment experiment = load.experiment();
+  private static @Nullable String settingOfSingleRatings(Experiment experiment) {
     return experiment.modes().contains(Mode.MLLIB)
         ? "mode mllib"
         : OF_SINGLE_RATINGS.stream()
@@ -221,22 +144,57 @@ record RatingsProblemLoader(ProblemLoader load) {
             .orElse(null);
   }
 
-  private LoadedProblem byRating(
-      RatingSource source, LoadedRatings loaded, double share, Choice<RatingsPlan.Solver> solver) {
+  private LoadedProblem grouped(@Nullable RatingProblem tested) {
     Experiment experiment = load.experiment();
-    ModelSpec spec = experiment.problem().model();
-    Ratings ratings = source.asRows(load.loader().options(), share);
+    ModelSpec model = experiment.problem().model();
+    RatingTable table = ratings.training();
+    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.seed());
+    if (ratings.isImplicit()) {
+      als.setImplicitPrefs(true).setAlpha(FeedbackPlan.ALPHA);
+    }
+    if (experiment.arguments().has("--lambda")) {
+      als.setRegParam(model.lambda());
+    } else if (ratings.isImplicit() && tested != null) {
+      als.setRegParam(tested.regParam());
+    }
+    if (experiment.epochs() != null) {
+      als.setMaxIter((int) Math.ceil(experiment.epochs()));
+    }
+    Choice<Integer> workers =
+        ProblemLoader.workers(experiment, load.request().workers(), load.numSlots());
+    RatingProblem grouped =
+        new RatingProblem(als, table, workers, load.request(), load.resumedManifest());
+    Generalization generalization = Requests.generalization(experiment);
+    Map<String, String> facts = sizes(table.numUsers(), table.numItems());
+    if (ratings.isImplicit()) {
+      Double share =
+          experiment.mayValidate() ? experiment.problem().validationShare() : (Double) 0.0;
+      generalization = new Generalization(false, false, share, null, true, true, null, null);
+      facts.put("feedback", "implicit");
+      String kind = ratings.feedback.hasValues() ? "counts" : "events";
+      load.loader().notes().add("Feedback", "implicit, from " + kind);
+      grouped.planFeedback(ratings.feedback);
+    }
+    TrainingProblem training = grouped.problem(generalization);
     LoadedProblem.Input input =
-        new LoadedProblem.Input(ratings.data().asGiven("ratings"), source.schema(), null, ratings);
-    Model model = ratings.model(spec.factors(), true, initialScale(experiment));
+        new LoadedProblem.Input(
+            training.rows().apply(load.request()), ratings.source.schema(), null, null);
+    return load.problem(training, input, null, facts, ratings, grouped::close);
+  }
+
+  private LoadedProblem byRating() {
+    ModelSpec spec = load.experiment().problem().model();
+    Ratings rows = ratings.asRows(load.loader().options());
+    Model model = rows.model(spec.factors(), true, initialScale(load.experiment()));
     return load.problem(
         new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
-        input,
+        new LoadedProblem.Input(
+            rows.data().asGiven("ratings"), ratings.source.schema(), null, rows),
         null,
         List.of(RatingsPlan.line(solver)),
         null,
-        sizes(ratings.users().length, ratings.items().length),
-        loaded);
+        sizes(rows.users().length, rows.items().length),
+        ratings);
   }
 
   /** Adds an option with which another command of {@code mf} also steps on single ratings. */
@@ -255,8 +213,9 @@ record RatingsProblemLoader(ProblemLoader load) {
   }
 
   private static Map<String, String> sizes(int numUsers, int numItems) {
-    return new TreeMap<>(
-            Map.of("users", String.valueOf(numUsers), "items", String.valueOf(numItems)))
-        .descendingMap();
+    Map<String, String> sizes = new LinkedHashMap<>();
+    sizes.put("users", String.valueOf(numUsers));
+    sizes.put("items", String.valueOf(numItems));
+    return sizes;
   }
 }

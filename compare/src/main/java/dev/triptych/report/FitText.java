@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;

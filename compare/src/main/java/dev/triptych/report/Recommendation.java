@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.training.LinkBytes;
 import dev.triptych.ml.training.FitClock.Stage;
 import dev.triptych.report.RunsFile.Run;

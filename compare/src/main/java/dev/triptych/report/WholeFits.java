@@ -2,6 +2,7 @@ package dev.triptych.report;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.metrics.FitQuality;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

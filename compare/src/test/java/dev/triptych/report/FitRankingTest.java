@@ -2,6 +2,7 @@ package dev.triptych.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;

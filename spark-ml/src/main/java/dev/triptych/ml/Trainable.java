@@ -1,12 +1,15 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.metrics.FitQuality;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.spark.ml.Estimator;
+import org.apache.spark.ml.Model;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.apache.spark.sql.types.StructType;
 import org.jspecify.annotations.Nullable;
 
@@ -57,8 +60,14 @@ public interface Trainable<M> extends Params {
     return false;
   }
 
-  /** Internal. Passes the epochs of a comparison on to a solver that counts them by itself. */
-  default void limitIterations(int count) {}
+  /**
+   * Internal. Scores a model of this estimator or of its namesake on held-out rows, and may change
+   * its output columns. Returns null if it cannot be scored.
+   */
+  default @Nullable FitQuality quality(
+      Model<?> model, Dataset<Row> training, Dataset<Row> heldOut) {
+    return PredictionQuality.of(this, model, heldOut);
+  }
 
   /**
    * Internal. Returns a new estimator of one of our classes or its MLlib namesake, or null for any

@@ -90,8 +90,13 @@ public final class Corpus implements AutoCloseable {
     return TaskSlots.resources(spark, spark.defaultParallelism());
   }
 
-  public Vocabulary vocabulary() {
-    return vocabulary;
+  /** Returns how often each word occurs, by its number. */
+  public long[] wordCounts() {
+    return vocabulary.counts();
+  }
+
+  public Map<String, Integer> wordNumbers() {
+    return vocabulary.numbers();
   }
 
   /** Counts the sentences with at least two words of the vocabulary. */

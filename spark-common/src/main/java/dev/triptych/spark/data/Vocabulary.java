@@ -17,8 +17,8 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.storage.StorageLevel;
 import scala.Tuple2;
 
-/** Words with their counts. Not a record, because Kryo cannot read those. Internal. */
-public final class Vocabulary implements Serializable {
+/** Words with their counts. Not a record, because Kryo cannot read those. */
+final class Vocabulary implements Serializable {
   private static final long serialVersionUID = 1L;
 
   /** Of the chunks' dictionaries. A task needs ten times as much to count their words. */
@@ -92,17 +92,17 @@ public final class Vocabulary implements Serializable {
     return IntStream.range(0, size()).mapToObj(k -> Map.entry(words.get(k), counts[k]));
   }
 
-  public int size() {
+  int size() {
     return words.size();
   }
 
   /** Returns a copy of the counts. */
-  public long[] counts() {
+  long[] counts() {
     return Arrays.copyOf(counts, counts.length);
   }
 
   /** Returns the position of each word. */
-  public Map<String, Integer> numbers() {
+  Map<String, Integer> numbers() {
     Map<String, Integer> numbers = new HashMap<>();
     for (int k = 0; k < size(); k++) {
       numbers.put(words.get(k), k);

@@ -1,12 +1,15 @@
 package dev.triptych.ml.feature;
 
+import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
+import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.WordFits;
 import java.util.List;
 import org.apache.spark.ml.Estimator;
+import org.apache.spark.ml.Model;
 import org.apache.spark.ml.feature.Word2VecModel;
 import org.apache.spark.ml.param.DoubleParam;
 import org.apache.spark.ml.param.IntParam;
@@ -18,7 +21,9 @@ import org.apache.spark.ml.util.Identifiable;
 import org.apache.spark.ml.util.MLReader;
 import org.apache.spark.ml.util.MLWriter;
 import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.apache.spark.sql.types.StructType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Learns a vector for each word or item by skip-gram with negative sampling. It has the params of
@@ -89,6 +94,16 @@ public class Word2Vec extends Estimator<Word2VecModel>
   @Override
   public org.apache.spark.ml.feature.Word2Vec mllib() {
     return copyValues(mllib.copy(ParamMap.empty()), ParamMap.empty());
+  }
+
+  /** The loss needs the output vectors and the word counts, which MLlib's model lacks. */
+  @Override
+  public @Nullable FitQuality quality(Model<?> model, Dataset<Row> training, Dataset<Row> heldOut) {
+    TrainingRun run = RunSummary.find(model);
+    double[] weights = run == null ? null : run.weights();
+    try (WordFits fits = new WordFits(this, training)) {
+      return weights == null ? null : fits.quality(weights, heldOut);
+    }
   }
 
   @Override

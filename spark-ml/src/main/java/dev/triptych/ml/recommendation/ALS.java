@@ -3,6 +3,8 @@ package dev.triptych.ml.recommendation;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.family.ratings.RatingUnit;
 import dev.triptych.core.family.ratings.RatingsPlan;
+import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fitting;
@@ -11,9 +13,11 @@ import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Trainable;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.evaluate.RankingQuality;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.apache.spark.ml.Model;
 import org.apache.spark.ml.param.BooleanParam;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.recommendation.ALSModel;
@@ -174,8 +178,19 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
   }
 
   @Override
-  public void limitIterations(int count) {
-    setMaxIter(count);
+  public @Nullable FitQuality quality(Model<?> model, Dataset<Row> training, Dataset<Row> heldOut) {
+    ALSModel factors = ((ALSModel) model).setColdStartStrategy("drop");
+    if (!getImplicitPrefs()) {
+      return Trainable.super.quality(factors, training, heldOut);
+    }
+    Double ndcg = RankingQuality.of(factors, events(training), events(heldOut)).get(Metric.NDCG);
+    return ndcg == null ? null : new FitQuality(Metric.NDCG.label, ndcg, List.of());
+  }
+
+  private Dataset<Row> events(Dataset<Row> rows) {
+    return ratings(rows)
+        .selectExpr("int(user) AS user", "int(item) AS item", "double(rating) AS rating")
+        .filter("rating > 0");
   }
 
   @Override

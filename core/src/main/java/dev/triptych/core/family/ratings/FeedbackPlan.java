@@ -3,6 +3,7 @@ package dev.triptych.core.family.ratings;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.training.Decision;
 import java.util.List;
@@ -71,10 +72,13 @@ public record FeedbackPlan(Choice<Boolean> isImplicit, boolean hasValues) {
         namesRatings(column)
             ? !hasTail
             : hasTail || (skew <= MAX_SKEW_OF_RATINGS && max <= MAX_RATING),
-        "--problem mf: cannot tell whether values from %s to %s with a mean of %s are ratings; set --feedback explicit if so, or --feedback implicit for plays, clicks or purchases",
+        "%s mf: cannot tell whether values from %s to %s with a mean of %s are ratings; set %s explicit if so, or %s implicit for plays, clicks or purchases",
+        Setting.PROBLEM,
         Choice.number(min),
         Choice.number(max),
-        Choice.number(mean));
+        Choice.number(mean),
+        Setting.FEEDBACK,
+        Setting.FEEDBACK);
     return new Choice<>(hasTail, hasTail ? "the values have the long tail of counts" : "");
   }
 

@@ -1,9 +1,10 @@
-package dev.triptych.experiment;
+package dev.triptych.ml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.triptych.report.FitQuality;
+import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.metrics.FitQuality.FoldedLoss;
 import dev.triptych.testing.SparkSessions;
 import org.apache.spark.ml.classification.LogisticRegression;
 import org.apache.spark.ml.evaluation.MulticlassClassificationEvaluator;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
-class ModelQualityIT {
+class PredictionQualityIT {
   private static Dataset<Row> rows() {
     return new VectorAssembler()
         .setInputCols(new String[] {"a"})
@@ -37,7 +38,7 @@ class ModelQualityIT {
             .setWeightCol("w")
             .evaluate(model.transform(rows()));
 
-    FitQuality quality = ModelQuality.of(estimator, model, rows(), rows());
+    FitQuality quality = PredictionQuality.of(estimator, model, rows());
 
     assertThat(quality.value()).isCloseTo(expected, within(1e-12));
     assertThat(quality.folds()).hasSize(FoldedLoss.NUM_FOLDS);
@@ -50,7 +51,7 @@ class ModelQualityIT {
     var model = estimator.fit(rows());
     double expected = model.summary().deviance() / 200;
 
-    assertThat(ModelQuality.of(estimator, model, rows(), rows()).value())
+    assertThat(PredictionQuality.of(estimator, model, rows()).value())
         .isCloseTo(expected, within(1e-12));
   }
 }

@@ -1,42 +1,48 @@
-package dev.triptych.ml;
+package dev.triptych.ml.feature;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.family.words.SkipGram;
+import dev.triptych.core.kernel.PairKernel;
+import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.metrics.FitQuality.FoldedLoss;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.ml.ModeTraining;
+import dev.triptych.ml.RunSummary;
+import dev.triptych.ml.Solver;
+import dev.triptych.ml.TrainingProblem;
+import dev.triptych.ml.ValidationColumn;
 import dev.triptych.spark.data.Corpus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.ml.feature.Word2Vec;
 import org.apache.spark.ml.feature.Word2VecModel;
-import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** The solver of one {@link Word2Vec} fit, and its cache. Internal; public for the subpackage. */
-public final class WordFits implements AutoCloseable {
-  private final ModeParams<?> params;
-  private final Word2Vec mllib;
+/** The solver of one {@link Word2Vec} fit, and its cache. */
+final class WordFits implements AutoCloseable {
+  private final Word2Vec params;
   private final Dataset<?> dataset;
   private @Nullable Corpus corpus;
 
-  /** Takes an estimator with the params of MLlib's {@code Word2Vec}. Runs no job. */
-  public WordFits(ModeParams<?> params, Dataset<?> dataset) {
+  /** Runs no job. */
+  WordFits(Word2Vec params, Dataset<?> dataset) {
     this.params = params;
-    this.mllib = params.copyValues(new Word2Vec(params.uid()), ParamMap.empty());
     this.dataset = dataset;
   }
 
   /** Reads the sentences, and returns their solver. */
-  public Solver<Word2VecModel> solver() {
-    mllib.transformSchema(dataset.schema());
+  Solver<Word2VecModel> solver() {
+    params.transformSchema(dataset.schema());
     if (params.getMaxIter() == 0 && !params.isSet(params.epochs())) {
       return Solver.mllib(params, "maxIter is 0, so the vectors stay random", this::untrained);
     }
@@ -57,11 +63,13 @@ public final class WordFits implements AutoCloseable {
   }
 
   private Word2VecModel untrained() {
-    String name = mllib.getInputCol();
-    return mllib.fit(
-        ValidationColumn.training(params, dataset)
-            .filter(functions.col(name).isNotNull())
-            .select(functions.array_compact(functions.col(name)).as(name)));
+    String name = params.getInputCol();
+    return params
+        .mllib()
+        .fit(
+            ValidationColumn.training(params, dataset)
+                .filter(functions.col(name).isNotNull())
+                .select(functions.array_compact(functions.col(name)).as(name)));
   }
 
   private Corpus corpus() {
@@ -69,15 +77,15 @@ public final class WordFits implements AutoCloseable {
       corpus =
           new Corpus(
               sentences(ValidationColumn.training(params, dataset)),
-              mllib.getMinCount(),
-              mllib.getMaxSentenceLength(),
-              mllib.getVectorSize());
+              params.getMinCount(),
+              params.getMaxSentenceLength(),
+              params.getVectorSize());
     }
     return corpus;
   }
 
   private Dataset<Row> sentences(Dataset<?> rows) {
-    return rows.select(functions.col(mllib.getInputCol()));
+    return rows.select(functions.col(params.getInputCol()));
   }
 
   private @Nullable JavaRDD<ExampleBlock> validation() {
@@ -90,34 +98,48 @@ public final class WordFits implements AutoCloseable {
   }
 
   /** Returns other rows as sentences of the training vocabulary. */
-  public JavaRDD<ExampleBlock> encode(Dataset<?> rows) {
+  private JavaRDD<ExampleBlock> encode(Dataset<?> rows) {
     return corpus().encode(sentences(rows));
   }
 
   /** Reads the sentences, and returns the model that they and the params define. */
-  public SkipGram model() {
+  private SkipGram model() {
     Corpus sentences = corpus();
-    int numWords = sentences.vocabulary().size();
+    long[] counts = sentences.wordCounts();
     require(
-        numWords > 0,
+        counts.length > 0,
         "%s: the vocabulary is empty, because no word of %s occurs at least %d times; lower minCount",
         params.uid(),
-        mllib.getInputCol(),
-        Math.max(1, mllib.getMinCount()));
+        params.getInputCol(),
+        Math.max(1, params.getMinCount()));
     require(
         sentences.numSentences() > 0,
         "%s: expected a sentence with two words of the vocabulary in %s, got none; split the text into words, or lower minCount",
         params.uid(),
-        mllib.getInputCol());
+        params.getInputCol());
     return new SkipGram(
-        sentences.vocabulary().counts(),
-        mllib.getVectorSize(),
-        mllib.getWindowSize(),
+        counts,
+        params.getVectorSize(),
+        params.getWindowSize(),
         (double) sentences.numTokens() / (double) sentences.numSentences());
   }
 
+  /** Returns the loss of trained weights on the pairs of other sentences. */
+  @Nullable FitQuality quality(double[] weights, Dataset<Row> heldOut) {
+    SkipGram model = model();
+    FoldedLoss sums = new FoldedLoss();
+    for (ExampleBlock pairs : encode(heldOut).map(model::pairs).collect()) {
+      // Whole groups of a pair and its negatives, so that every fold has both labels.
+      for (int row = 0, size = 1 + PairKernel.NUM_NEGATIVES; row < pairs.numRows(); row += size) {
+        int[] group = IntStream.range(row, row + size).toArray();
+        sums.add(model.lossSum(pairs.pick(group), weights), size);
+      }
+    }
+    return sums.quality(Metric.LOG_LOSS.label, mean -> mean);
+  }
+
   private Word2VecModel mllibModel(SkipGram model, TrainingRun run) {
-    Map<String, Object> numbers = new HashMap<>(corpus().vocabulary().numbers());
+    Map<String, Object> numbers = new HashMap<>(corpus().wordNumbers());
     return new Word2VecModel(
         params.uid(),
         new org.apache.spark.mllib.feature.Word2VecModel(
