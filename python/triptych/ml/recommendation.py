@@ -4,10 +4,11 @@ from typing import TYPE_CHECKING
 from pyspark.ml import recommendation as _mllib
 from pyspark.ml.param import TypeConverters
 
+from triptych.ml._declared import _param
 from triptych.ml._fallback import inherit_names
 from triptych.ml._incremental import Incremental
 from triptych.ml._initial import InitialModel
-from triptych.ml._mode import ModeParams, _param
+from triptych.ml._mode import ModeParams
 
 _JAVA_PACKAGE = "dev.triptych.ml.recommendation"
 

@@ -46,10 +46,6 @@ record EstimatorCall(
     if (start == null
         || variant.mode() == Mode.MLLIB
         || (variant.mode() == Mode.ASYNC && variant.transport() != Transport.SOCKET)
-        // An estimator ignores stepSize in sync mode unless syncAlgorithm rules out replicas.
-        || (variant.mode() == Mode.SYNC
-            && run.hasReplicas()
-            && experiment.settings().isSet(Keys.STEP_SIZE))
         || (problem.ratings() != null && !estimatorStepsOnSingleRatings())) {
       return null;
     }

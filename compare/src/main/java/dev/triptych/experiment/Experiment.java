@@ -193,11 +193,12 @@ public record Experiment(
 
   /** Returns the first option that rules out replicas in one of the modes, or null. */
   public @Nullable String conflictWithReplicas() {
+    Settings ofModel = settings.with(Keys.IS_FLEXIBLE, problem.model().isFlexible());
     return modes().stream()
         .flatMap(
             mode ->
                 Stream.ofNullable(
-                    settings.with(Keys.MODE, mode.architecture()).conflictWithReplicas()))
+                    ofModel.with(Keys.MODE, mode.architecture()).conflictWithReplicas()))
         .min(Comparator.comparing(settings.keys()::indexOf))
         .map(Key::toString)
         .orElse(problem.partition().equals(DataDistribution.IID) ? null : "--partition");

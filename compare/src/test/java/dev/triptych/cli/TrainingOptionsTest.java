@@ -130,7 +130,8 @@ class TrainingOptionsTest {
     "gossip, --wire=float32, false",
     "gossip, --wire=float64, true",
     "sync, --aggregation=all-reduce, false",
-    "sync, --aggregation=tree, true",
+    "sync, --aggregation=tree, false",
+    "sync, --sync-algorithm=sgd, true",
     "gossip, --gossip-algorithm=dpsgd-atc, false",
     "gossip, --topology=one-peer-exponential, false",
     "gossip, --topology=ring, true",
@@ -139,6 +140,12 @@ class TrainingOptionsTest {
   void onlyWhatReplicasCannotHonorRulesThemOut(String mode, String option, boolean conflicts) {
     assertThat(check("train", "--mode=" + mode, option).experiment(null).conflictWithReplicas())
         .isEqualTo(conflicts ? option.split("=")[0] : null);
+  }
+
+  @Test
+  void theAlgorithmThatAFlexibleModelGetsAnywayKeepsItsReplicas() {
+    Experiment experiment = check("train", "--problem=fm", "--sync-algorithm=sgd").experiment(null);
+    assertThat(experiment.conflictWithReplicas()).isNull();
   }
 
   @Test

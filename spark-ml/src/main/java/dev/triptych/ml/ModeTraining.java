@@ -157,7 +157,8 @@ public record ModeTraining(
 
   public Request request(Generalization generalization) {
     return ModeRunner.of(settings())
-        .request(Set.of(Option.MLLIB_PARAMS), generalization, workers(), replicas(), 0);
+        .request(
+            Set.of(Option.MLLIB_PARAMS), generalization, workers(), replicas(generalization), 0);
   }
 
   /** Returns null to leave the workers to the planner. A checkpoint of mini-batches fixes them. */
@@ -172,8 +173,9 @@ public record ModeTraining(
   }
 
   /** Returns null for model parallelism, and for a checkpoint of workers. */
-  private @Nullable ReplicaRequest replicas() {
-    Key<?> conflict = settings().conflictWithReplicas();
+  private @Nullable ReplicaRequest replicas(Generalization generalization) {
+    Key<?> conflict =
+        settings().with(Keys.IS_FLEXIBLE, generalization.isFlexible()).conflictWithReplicas();
     if (conflict != null) {
       return params.isModelParallel() ? null : ReplicaRequest.ruledOutBy(conflict.paramName());
     }

@@ -67,7 +67,7 @@ public final class Keys {
           .as(Role.COMPARISON)
           .withParam(
               "mode",
-              "training mode: sync (bulk-synchronous), async (parameter server) or gossip (decentralized)");
+              "training mode: sync (bulk-synchronous, the default), async (parameter server) or gossip (decentralized)");
 
   public static final Key<Integer> WORKERS =
       key(Setting.WORKERS, TRAINERS)
@@ -160,7 +160,7 @@ public final class Keys {
           .withDefault(1L)
           .as(Role.RUN)
           .withOption("<seed>", "Random seed (default: 1).")
-          .withParam("seed", "random seed");
+          .withParam("seed", "random seed; by default a hash of the class name");
 
   public static final Key<Duration> MAX_WAIT =
       key(Setting.MAX_WAIT, POSITIVE_TIME.map(Keys::inWholeMillis))
@@ -181,7 +181,7 @@ public final class Keys {
               "Approximate number of trace points (default: 60; 10 in repeated runs and on large data).")
           .withParam(
               "tracePoints",
-              "number of trace points (>= 4) in async and gossip modes; each costs an evaluation of the objective after training");
+              "number of trace points (>= 4, by default 4) in async and gossip modes; each costs an evaluation of the objective after training");
 
   /** The option turns it off. */
   public static final Key<Boolean> REFINEMENT =
@@ -243,13 +243,16 @@ public final class Keys {
   public static final Key<Integer> MAX_ITERATIONS =
       Key.<Integer>derived().withDefault(Integer.MAX_VALUE);
 
+  /** Whether the model can overfit, so that sync mode plans mini-batches for it. */
+  public static final Key<Boolean> IS_FLEXIBLE = Key.<Boolean>derived().withDefault(false);
+
   // Sync.
 
   public static final Key<SyncSettings.Algorithm> SYNC_ALGORITHM =
       key(Setting.SYNC_ALGORITHM, named(SyncSettings.Algorithm.class))
           .withDefault(SyncSettings.Algorithm.LBFGS)
           .in(SYNC)
-          .forWorkersExcept(SyncSettings.Algorithm.LBFGS)
+          .forWorkersUnless(Keys::isAlgorithmOfPlan)
           .withOption(
               "NAME",
               "lbfgs (L-BFGS, see --local-passes), gd (full-batch gradient descent), gd-line-search (gd with line search), sgd (mini-batch SGD), local-sgd (averages weights every --local-steps) or svrg (variance-reduced SGD) (default: lbfgs; sgd with --optimizer, and when train has enough rows for fm, mf or mlp).")
@@ -275,13 +278,14 @@ public final class Keys {
       key(Setting.AGGREGATION, named(Aggregation.class))
           .in(SYNC)
           .as(Role.VARIANTS)
-          .forWorkersExcept(Aggregation.ALL_REDUCE)
+          .forWorkersUnless(
+              settings -> settings.get(Keys.AGGREGATION) != Aggregation.REDUCE_SCATTER)
           .withOption(
               "NAME",
               "Gradient aggregation: tree (a Spark job per step), reduce-scatter (long-running tasks that each update a slice of the weights; for gd and sgd) or all-reduce (long-running tasks that each hold all weights; for gd, sgd and lbfgs). The last two keep model-sized data off the driver (default: as planned; see train --explain).")
           .withParam(
               "aggregation",
-              "gradient aggregation for sync mode; if not set, all-reduce for lbfgs in local mode or with one worker, else tree");
+              "gradient aggregation for sync mode; if not set, usually all-reduce for lbfgs, factorization machines and networks, else tree");
 
   public static final Key<Integer> BACKUP_WORKERS =
       key(Setting.BACKUP_WORKERS, Domain.INTEGER)
@@ -318,7 +322,9 @@ public final class Keys {
           .withOption(
               "S",
               "Number of parameter server shards. More shards balance better when servers join or leave (default: as planned; 1 with --deployment, or one per server in --servers).")
-          .withParam("numServers", "number of parameter servers in async mode (>= 1)");
+          .withParam(
+              "numServers",
+              "number of parameter servers in async mode (>= 1); if not set, planned");
 
   public static final Key<String> SERVERS =
       key(Setting.SERVERS, TEXT)
@@ -361,7 +367,7 @@ public final class Keys {
               "NAME", "Consistency model: bsp, ssp (with --staleness) or asp (default: asp).")
           .withParam(
               "consistency",
-              "consistency model for async mode: bsp (bulk-synchronous), ssp (bounded by staleness) or asp (fully asynchronous)");
+              "consistency model for async mode: bsp (bulk-synchronous), ssp (bounded by staleness) or asp (fully asynchronous, the default)");
 
   public static final Key<Integer> STALENESS =
       key(Setting.STALENESS, Domain.INTEGER.where(bound -> bound >= 0, "0 or more"))
@@ -451,7 +457,7 @@ public final class Keys {
                   + " (default: one-peer-exponential for replicas, exponential for workers).")
           .withParam(
               "topology",
-              "communication graph for gossip mode, such as ring, torus, exponential, one-peer-exponential or complete");
+              "communication graph for gossip mode, such as ring, torus, exponential, one-peer-exponential or complete; if not set, planned");
 
   public static final Key<String> MIXING =
       key(Setting.MIXING, TEXT.withParam(named(MixingRules.names(), name -> name)))
@@ -541,6 +547,12 @@ public final class Keys {
     Key<T> key = new Key<>(name, domain);
     ALL.add(key);
     return key;
+  }
+
+  private static boolean isAlgorithmOfPlan(Settings settings) {
+    return settings.get(SYNC_ALGORITHM) == SyncSettings.Algorithm.LBFGS
+        || (settings.get(SYNC_ALGORITHM) == SyncSettings.Algorithm.SGD
+            && settings.get(IS_FLEXIBLE));
   }
 
   /** Replicas push int8 and gossip float32. Gossip ignores int8. */

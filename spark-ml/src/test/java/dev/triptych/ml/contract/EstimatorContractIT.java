@@ -111,6 +111,9 @@ class EstimatorContractIT {
     if (plan.contains("Aggregation: all-reduce")) {
       replay.setAggregation("all-reduce");
     }
+    if (plan.contains("sync, sgd")) {
+      replay.setSyncAlgorithm("sgd");
+    }
     if (plan.contains("dpsgd-atc on one-peer-exponential")) {
       replay.setGossipAlgorithm("dpsgd-atc");
       replay.setTopology("one-peer-exponential");

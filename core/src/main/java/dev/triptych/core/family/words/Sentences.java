@@ -94,7 +94,7 @@ public record Sentences(SkipGram model) implements RowKind {
     ReplicaRequest asked = given.replicas();
     String conflict = asked == null ? "model parallelism" : asked.conflict();
     require(
-        conflict == null && !given.generalization().isAlgorithmSet(),
+        conflict == null && !(given.generalization().isAlgorithmSet() && given.method().isLbfgs()),
         "%s: not supported by Word2Vec, whose replicas take their own steps; clear it, and set %s to choose their number",
         Objects.requireNonNullElse(conflict, "syncAlgorithm or localPasses"),
         Setting.MODEL_REPLICAS);

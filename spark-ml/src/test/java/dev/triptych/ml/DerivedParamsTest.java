@@ -1,0 +1,141 @@
+package dev.triptych.ml;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.triptych.ml.classification.LinearSVC;
+import dev.triptych.ml.settings.Key;
+import dev.triptych.ml.settings.Keys;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.commons.lang3.StringUtils;
+import org.apache.commons.text.WordUtils;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Python's params and the table of the reference page are generated from {@link Keys}. Run this
+ * test with {@code -Dgenerate=true} to write them.
+ */
+class DerivedParamsTest {
+  private static final Map<Class<?>, String> PYTHON_TYPES =
+      Map.of(
+          Integer.class,
+          "int",
+          Long.class,
+          "int",
+          Double.class,
+          "float",
+          Boolean.class,
+          "bool",
+          String.class,
+          "str");
+  private static final Map<String, String> CONVERTERS =
+      Map.of("int", "toInt", "float", "toFloat", "bool", "toBoolean", "str", "toString");
+
+  private static final String PYTHON_HEAD =
+      """
+      \"""Params that Triptych adds to MLlib's estimators. DerivedParamsTest generates this file from Keys.java.\"""
+
+      from __future__ import annotations
+
+      from typing import Any, TypeVar, cast
+
+      from pyspark.ml.param import Param, Params, TypeConverters
+      from pyspark.ml.wrapper import JavaParams
+
+      Self = TypeVar("Self", bound="DeclaredParams")
+
+
+      def _param(name: str, converter: Any, doc: str) -> Param[Any]:
+          return Param(Params._dummy(), name, doc, typeConverter=converter)
+
+
+      class DeclaredParams(JavaParams):
+          \"""The params of the training mode, with their setters and getters.\"""
+      """;
+
+  private final LinearSVC estimator = new LinearSVC();
+
+  @Test
+  void pythonHasTheDeclaredParams() throws Exception {
+    StringBuilder text = new StringBuilder(PYTHON_HEAD);
+    for (Key<?> key : Keys.params()) {
+      text.append(python(key));
+    }
+    assertCurrent(Path.of("../python/triptych/ml/_declared.py"), text.toString());
+  }
+
+  @Test
+  void theReferencePageListsTheDeclaredParams() throws IOException {
+    Path page = Path.of("../docs/reference/params.md");
+    String header = "| Param | Option | Meaning |\n|---|---|---|\n";
+    String rows = Keys.params().stream().map(this::row).collect(Collectors.joining());
+    String old = Files.readString(page);
+    int start = old.indexOf(header) + header.length();
+    assertCurrent(
+        page, old.substring(0, start) + rows + old.substring(old.indexOf("\n\n", start - 1) + 1));
+  }
+
+  private String row(Key<?> key) {
+    String option = key.name() == null ? (key == Keys.MODE ? "`--mode`" : "–") : "`" + key + "`";
+    String meaning = StringUtils.capitalize(key.param().doc()).replace("<", "&lt;");
+    return "| `%s` | %s | %s |\n".formatted(key.paramName(), option, meaning);
+  }
+
+  private String python(Key<?> key) throws ReflectiveOperationException {
+    String name = key.paramName();
+    String type = PYTHON_TYPES.get(key.domain().paramType());
+    String doc = WordUtils.wrap(estimator.getParam(name).doc(), 108, " \"\n        \"", false);
+    return """
+
+            %1$s = _param(
+                "%1$s",
+                TypeConverters.%4$s,
+                "%5$s",
+            )
+
+            def set%2$s(self: Self, value: %3$s) -> Self:
+                \"""Sets the value of :py:attr:`%1$s`.\"""
+                self._set(%1$s=value)
+                return self
+
+            def get%2$s(self) -> %3$s:
+                \"""Returns the value of :py:attr:`%1$s`.\"""
+        %6$s        return cast(%3$s, self.getOrDefault(self.%1$s))
+        """
+        .formatted(
+            name,
+            StringUtils.capitalize(name),
+            type,
+            CONVERTERS.get(type),
+            doc,
+            unlessDefined(name));
+  }
+
+  /** Some of Java's getters have a value for a param without a default. */
+  private String unlessDefined(String name) throws ReflectiveOperationException {
+    if (estimator.isDefined(estimator.getParam(name))) {
+      return "";
+    }
+    try {
+      Object value =
+          LinearSVC.class.getMethod("get" + StringUtils.capitalize(name)).invoke(estimator);
+      String literal =
+          value instanceof String ? "\"" + value + "\"" : StringUtils.capitalize(value.toString());
+      return "        if not self.isDefined(self.%s):\n            return %s\n"
+          .formatted(name, literal);
+    } catch (InvocationTargetException e) {
+      return "";
+    }
+  }
+
+  private static void assertCurrent(Path file, String expected) throws IOException {
+    if (Boolean.getBoolean("generate")) {
+      Files.writeString(file, expected);
+    }
+    assertThat(file).content().as("%s; run with -Dgenerate=true", file).isEqualTo(expected);
+  }
+}
