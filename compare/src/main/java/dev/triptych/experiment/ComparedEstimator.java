@@ -132,7 +132,7 @@ public final class ComparedEstimator {
                 limit.maxValues() / ModelSpec.costPerValue(given().width()),
                 limit.maxScan(),
                 limit.seed())
-            .apply(all, notes.ofSample());
+            .apply(all, notes::sampled);
     Dataset<Row> rows =
         notes.sample() == null ? table : sample.rows().drop(RawTable.STATUS).toDF(table.columns());
     ModeParams<?> own = (ModeParams<?>) given.copy(ParamMap.empty());

@@ -351,17 +351,6 @@ record ProblemLoader(
         "--classes %d: the data has %d classes; omit --classes",
         numClasses,
         found);
-    return new InputSchema(
-        schema.columns(),
-        schema.hasHeader(),
-        schema.label(),
-        ClassLabels.numbered(numClasses).names(),
-        schema.features(),
-        schema.numHashed(),
-        schema.decimal(),
-        schema.missingValues(),
-        schema.indexBase(),
-        schema.exposure(),
-        schema.notation());
+    return schema.withLabel(schema.label(), ClassLabels.numbered(numClasses).names());
   }
 }

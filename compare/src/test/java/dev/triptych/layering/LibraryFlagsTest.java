@@ -18,6 +18,7 @@ class LibraryFlagsTest {
   private static final List<String> MODULES =
       List.of(
           "core",
+          "datasets",
           "spark-tables",
           "spark-common",
           "spark-sync",
@@ -28,7 +29,7 @@ class LibraryFlagsTest {
   /** Code that estimators never run, such as file readers, and the table of both spellings. */
   private static final Pattern EXEMPT_FILES =
       Pattern.compile(
-          "/spark/(read|table)/|/(FeedbackPlan|LibsvmParser|InputLoader|ServerSettings"
+          "/(FeedbackPlan|LibsvmParser|InputLoader|ServerSettings"
               + "|Transport|Virtual\\w+|Keys)\\.java");
 
   /** A message that starts with one of these rejects a setting that estimators do not have. */
@@ -39,7 +40,7 @@ class LibraryFlagsTest {
 
   /** Any flag but spark-submit's. */
   private static final Pattern FLAG =
-      Pattern.compile("--(?!(driver|executor)-memory|driver-class-path)[a-z]");
+      Pattern.compile("--(?!(driver|executor)-memory|driver-class-path|packages|conf )[a-z]");
 
   private static final Pattern CONCATENATED_LITERALS =
       Pattern.compile("\"(?:[^\"\\\\\\n]++|\\\\.|\"\\s*\\+\\s*\")*+\"");

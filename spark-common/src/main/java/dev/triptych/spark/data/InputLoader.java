@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -67,7 +66,7 @@ public record InputLoader(
             return withTestSets(fit(libsvm), testing, validating);
           }
           RawTable table =
-              limit.apply(training.table(columns.expectedNames(), null, notes), notes.ofSample());
+              limit.apply(training.table(columns.expectedNames(), null, notes), notes::sampled);
           Function<RawTable, ParsedInput> read = raw -> withTestSets(fit(raw), testing, validating);
           return holdout == null ? read.apply(table) : Holdout.withSnapshot(table, read);
         });
@@ -96,8 +95,8 @@ public record InputLoader(
         "%s, %s: not for generated data; test=ROWS in the spec sets its test set",
         Setting.HOLDOUT,
         Setting.POSITIVE_CLASS);
-    long numRows = limit.apply(generator, allRows, notes.ofSample());
-    long numTestRows = testLimit().apply(generator, allTestRows, this::sampledTestSet);
+    long numRows = limit.apply(generator, allRows, notes::sampled);
+    long numTestRows = testLimit().apply(generator, allTestRows, testSample());
     EncodedRows rows = EncodedRows.read(generated(generator, 0, numRows), options, feature -> true);
     InputSchema schema = InputSchema.ofVectors(rows.numFeatures(), usualClasses(rows), 1);
     Input test = numTestRows == 0 ? null : generated(generator, allRows, numTestRows);
@@ -110,8 +109,8 @@ public record InputLoader(
 
   /** Opens generated rows of a user and an item, and the test rows after them. */
   public RatingSource openRatings(ExampleGenerator generator, long allRows, long allTestRows) {
-    long numRows = limit.apply(generator, allRows, notes.ofSample());
-    long numTestRows = limit.apply(generator, allTestRows, unused -> {});
+    long numRows = limit.apply(generator, allRows, notes::sampled);
+    long numTestRows = limit.apply(generator, allTestRows, (description, share) -> {});
     return new RatingSource(
         generated(generator, 0, numRows),
         numTestRows == 0 ? null : generated(generator, numRows, numTestRows),
@@ -134,20 +133,19 @@ public record InputLoader(
               Setting.TEST);
           if (libsvm != null) {
             return new RatingSource(
-                ratings(libsvm, limit, notes.ofSample()),
-                testLibsvm == null ? null : ratings(testLibsvm, testLimit(), this::sampledTestSet),
+                ratings(libsvm, limit, notes::sampled),
+                testLibsvm == null ? null : ratings(testLibsvm, testLimit(), testSample()),
                 InputSchema.ofRatings(),
                 null);
           }
           RatingsEncoder encoder = new RatingsEncoder(reading, columns, notes);
           RawTable raw =
-              limit.apply(opened.table(encoder.expectedNames(), null, notes), notes.ofSample());
+              limit.apply(opened.table(encoder.expectedNames(), null, notes), notes::sampled);
           RawTable testRaw =
               testing == null
                   ? null
                   : testLimit()
-                      .apply(
-                          testing.table(raw.names(), raw.notation(), notes), this::sampledTestSet);
+                      .apply(testing.table(raw.names(), raw.notation(), notes), testSample());
           RatingsEncoder.Encoded encoded = encoder.fit(raw, testRaw, isImplicit);
           Dataset<Row> testRows = encoded.test();
           return new RatingSource(
@@ -160,7 +158,7 @@ public record InputLoader(
         });
   }
 
-  private Input ratings(DataFiles libsvm, RowLimit rows, Consumer<String> sampled) {
+  private Input ratings(DataFiles libsvm, RowLimit rows, RowLimit.Listener sampled) {
     return LibsvmInput.of(
         libsvm.name(),
         rows.apply(libsvm.lines(), sampled),
@@ -225,7 +223,7 @@ public record InputLoader(
   private Fitted fit(DataFiles libsvm) {
     requireNoColumnOptions("LIBSVM data");
     String name = libsvm.name();
-    Dataset<Row> lines = limit.apply(libsvm.lines(), notes.ofSample());
+    Dataset<Row> lines = limit.apply(libsvm.lines(), notes::sampled);
     LabelRule rule = options.labels();
     int indexBase = Objects.requireNonNullElse(reading.indexBase(), 1);
     InvalidInputException failure = null;
@@ -314,8 +312,7 @@ public record InputLoader(
     DataFiles libsvm = test.libsvm();
     if (libsvm == null) {
       RawTable raw =
-          testLimit()
-              .apply(test.table(schema.columns(), schema.notation(), notes), this::sampledTestSet);
+          testLimit().apply(test.table(schema.columns(), schema.notation(), notes), testSample());
       return TableRows.input(
           raw.name(),
           encoder().encodeTest(raw, schema),
@@ -329,7 +326,7 @@ public record InputLoader(
         libsvm.name());
     return LibsvmInput.of(
         libsvm.name(),
-        testLimit().apply(libsvm.lines(), this::sampledTestSet),
+        testLimit().apply(libsvm.lines(), testSample()),
         training.rule(),
         training.rows().numFeatures(),
         true,
@@ -340,8 +337,8 @@ public record InputLoader(
     return limit.times(0.25);
   }
 
-  private void sampledTestSet(String description) {
-    notes.add("Test sample", description);
+  private RowLimit.Listener testSample() {
+    return (description, share) -> notes.add("Test sample", description);
   }
 
   private TableEncoder encoder() {

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
@@ -18,25 +17,11 @@ public final class InputNotes {
   private @Nullable String sample;
   private @Nullable Double sampleShare;
 
-  /** Records that only some of the training rows were loaded, and which. */
-  public void sampled(String description) {
+  /** Records that only some of the training rows were loaded, as a {@link RowLimit.Listener}. */
+  public void sampled(String description, @Nullable Double share) {
     sample = description;
+    sampleShare = share;
     add("Sample", description);
-  }
-
-  /** Returns a listener for a {@link RowLimit} that records the sample and its share. */
-  public Consumer<String> ofSample() {
-    return new RowLimit.Listener() {
-      @Override
-      public void accept(String description) {
-        sampled(description);
-      }
-
-      @Override
-      public void keeps(double share) {
-        sampleShare = share;
-      }
-    };
   }
 
   /**

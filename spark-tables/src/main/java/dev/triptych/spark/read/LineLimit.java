@@ -2,27 +2,36 @@ package dev.triptych.spark.read;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.InvalidInputException;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Serializable;
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.io.compress.BZip2Codec;
 import org.apache.hadoop.io.compress.CompressionCodec;
 import org.apache.hadoop.io.compress.CompressionCodecFactory;
+import org.apache.hadoop.io.compress.CompressionInputStream;
+import org.apache.hadoop.io.compress.Decompressor;
+import org.apache.hadoop.io.compress.GzipCodec;
+import org.apache.hadoop.io.compress.SplitCompressionInputStream;
+import org.apache.spark.rdd.InputFileBlockHolder;
+import org.apache.spark.sql.SparkSession;
 
 /**
  * Rejects overlong lines before Spark's line reader buffers them and runs out of memory. Hadoop's
  * own limit is not used because it skips such lines silently.
  *
  * <p>Each window of {@link #MAX_BYTES} is read only up to its first line break. So lines within the
- * limit always pass, and lines of twice the limit never do. Compressed files cannot seek: {@link
- * LineLimitCodecs} checks them while Spark reads them, and those of other codecs take a pass.
+ * limit always pass, and lines of twice the limit never do. Compressed files cannot seek: a {@link
+ * Guard} checks gzip and bzip2 while Spark reads them, and those of other codecs take a pass.
  */
 final class LineLimit {
   static final int MAX_BYTES = 16 << 20;
@@ -30,6 +39,7 @@ final class LineLimit {
   private static final long WINDOW = MAX_BYTES + 1L;
   private static final long PART = 16 * WINDOW;
   private static final int MAX_PARTS_ON_DRIVER = 4;
+  private static final String CODECS = "io.compression.codecs";
 
   /** The windows from one offset to another. A class, because Kryo cannot serialize records. */
   private static final class Part implements Serializable {
@@ -52,7 +62,7 @@ final class LineLimit {
   static void check(DataFiles data) {
     Configuration hadoop = data.hadoop;
     CompressionCodecFactory codecs = new CompressionCodecFactory(hadoop);
-    Set<Class<?>> guarded = LineLimitCodecs.install(data.spark, hadoop, codecs);
+    Set<Class<?>> guarded = installGuards(data.spark, hadoop, codecs);
     List<Part> parts = new ArrayList<>();
     for (String file : data.files) {
       Path path = new Path(URI.create(file));
@@ -82,7 +92,7 @@ final class LineLimit {
   }
 
   /** Returns the message for a line such as "line 7". */
-  static String tooLong(String file, String line) {
+  private static String tooLong(String file, String line) {
     return "%s: %s is too long: expected at most %s MiB; put each row on its own line, or use Parquet"
         .formatted(DataFiles.shown(URI.create(file)), line, MAX_BYTES >> 20);
   }
@@ -126,6 +136,94 @@ final class LineLimit {
         line += in.read() == '\n' ? 1 : 0;
       }
       return "line " + line;
+    }
+  }
+
+  /** Replaces Hadoop's codecs, but not a user's own, in a session. Returns the replaced classes. */
+  private static Set<Class<?>> installGuards(
+      SparkSession spark, Configuration hadoop, CompressionCodecFactory codecs) {
+    List<String> names = new ArrayList<>(hadoop.getTrimmedStringCollection(CODECS));
+    Set<Class<?>> replaced = new HashSet<>();
+    for (Class<?> guard : List.of(Gzip.class, Bzip2.class)) {
+      Path example = new Path(guard == Gzip.class ? "a.gz" : "a.bz2");
+      // Hadoop's class loader does not see a jar that was added to a running session.
+      if (codecs.getCodec(example).getClass() == guard.getSuperclass()
+          && hadoop.getClassByNameOrNull(guard.getName()) != null) {
+        names.add(guard.getName());
+        replaced.add(guard.getSuperclass());
+      }
+    }
+    spark.conf().set(CODECS, String.join(",", names));
+    return replaced;
+  }
+
+  static final class Gzip extends GzipCodec {
+    @Override
+    public CompressionInputStream createInputStream(InputStream in, Decompressor decompressor)
+        throws IOException {
+      return new Guard(super.createInputStream(in, decompressor), 0, 0);
+    }
+  }
+
+  static final class Bzip2 extends BZip2Codec {
+    @Override
+    public CompressionInputStream createInputStream(InputStream in, Decompressor decompressor)
+        throws IOException {
+      return new Guard(super.createInputStream(in, decompressor), 0, 0);
+    }
+
+    @Override
+    public SplitCompressionInputStream createInputStream(
+        InputStream in, Decompressor decompressor, long start, long end, READ_MODE mode)
+        throws IOException {
+      SplitCompressionInputStream split =
+          super.createInputStream(in, decompressor, start, end, mode);
+      return new Guard(split, split.getAdjustedStart(), split.getAdjustedEnd());
+    }
+  }
+
+  /** Enforces the limit on decompressed bytes. */
+  private static final class Guard extends SplitCompressionInputStream {
+    private final CompressionInputStream decompressed;
+    private long line = 1;
+    private int length;
+
+    Guard(CompressionInputStream decompressed, long start, long end) throws IOException {
+      super(decompressed, start, end);
+      this.decompressed = decompressed;
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] one = new byte[1];
+      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int capacity) throws IOException {
+      int count = decompressed.read(buffer, offset, capacity);
+      for (int i = offset; i < offset + count; i++) {
+        if (buffer[i] == '\n' || buffer[i] == '\r') {
+          line += buffer[i] == '\n' ? 1 : 0;
+          length = 0;
+        } else if (++length > 2 * MAX_BYTES) {
+          throw new InvalidInputException(
+              tooLong(
+                  InputFileBlockHolder.getInputFilePath().toString(),
+                  InputFileBlockHolder.getStartOffset() > 0 ? "a line" : "line " + line));
+        }
+      }
+      return count;
+    }
+
+    @Override
+    public long getPos() throws IOException {
+      return decompressed.getPos();
+    }
+
+    @Override
+    public void resetState() throws IOException {
+      decompressed.resetState();
     }
   }
 }

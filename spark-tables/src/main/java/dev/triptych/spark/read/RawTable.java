@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.apache.commons.lang3.ArrayUtils;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -104,6 +105,11 @@ public record RawTable(
   /** Returns the name in {@link #records} of the column at an index. */
   public static String column(int index) {
     return "triptych_input" + index;
+  }
+
+  /** Refuses the table unless a condition holds. The message starts with its name. */
+  public void check(boolean condition, String message, @Nullable Object... values) {
+    require(condition, "%s: " + message, ArrayUtils.insert(0, values, name));
   }
 
   public int width() {

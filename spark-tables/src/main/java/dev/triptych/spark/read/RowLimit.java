@@ -12,7 +12,6 @@ import java.util.Locale;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.Partition;
@@ -26,6 +25,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.catalyst.expressions.UnsafeRow;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.jspecify.annotations.Nullable;
 import scala.Option;
 
 /**
@@ -44,8 +44,8 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
   private static final double MIN_SCAN_SHARE_OF_TASK = 0.25;
 
   /** Receives the description of a sample and, if it is known, its share of the rows. */
-  interface Listener extends Consumer<String> {
-    void keeps(double share);
+  public interface Listener {
+    void sampled(String description, @Nullable Double share);
   }
 
   /** Returns a smaller limit, such as for a test set. */
@@ -55,7 +55,7 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
   }
 
   /** Returns how many generated rows to keep. */
-  public long apply(ExampleGenerator generator, long numRows, Consumer<String> sampled) {
+  public long apply(ExampleGenerator generator, long numRows, Listener listener) {
     if (Double.isInfinite(maxValues) || numRows <= MIN_ROWS) {
       return numRows;
     }
@@ -64,27 +64,25 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
     double valuesPerRow = 1 + (head.isDense() ? 0.5 : 1) * head.numStored() / head.numRows();
     long kept = (long) Math.min((double) numRows, Math.max(MIN_ROWS, maxValues / valuesPerRow));
     if (kept < numRows) {
-      sampled.accept(
-          String.format(Locale.ROOT, "the first %,d of %,d generated rows", kept, numRows));
-      if (sampled instanceof Listener listener) {
-        listener.keeps((double) kept / (double) numRows);
-      }
+      String description =
+          String.format(Locale.ROOT, "the first %,d of %,d generated rows", kept, numRows);
+      listener.sampled(description, (double) kept / (double) numRows);
     }
     return kept;
   }
 
-  /** Samples a table; {@code sampled} gets a description if any rows are left out. */
-  public RawTable apply(RawTable table, Consumer<String> sampled) {
-    return table.withRecords(sample(table.records(), true, sampled));
+  /** Samples a table; the listener is told if any rows are left out. */
+  public RawTable apply(RawTable table, Listener listener) {
+    return table.withRecords(sample(table.records(), true, listener));
   }
 
   /** Samples the lines of text files. */
-  public Dataset<Row> apply(Dataset<Row> lines, Consumer<String> sampled) {
-    return sample(lines, false, sampled);
+  public Dataset<Row> apply(Dataset<Row> lines, Listener listener) {
+    return sample(lines, false, listener);
   }
 
   /** A record that is left out becomes blank, so that error messages keep their line numbers. */
-  private Dataset<Row> sample(Dataset<Row> records, boolean hasStatus, Consumer<String> sampled) {
+  private Dataset<Row> sample(Dataset<Row> records, boolean hasStatus, Listener listener) {
     if (Double.isInfinite(maxValues)) {
       return records;
     }
@@ -118,10 +116,8 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
             .mapToLong(scan -> scan.numRows)
             .average()
             .orElse(0);
-    if (perPartition > 0 && sampled instanceof Listener listener) {
-      listener.keeps(numKept / Math.max((double) numRows, perPartition * order.size()));
-    }
-    sampled.accept(
+    double numInInput = Math.max((double) numRows, perPartition * order.size());
+    listener.sampled(
         isComplete
             ? String.format(
                 Locale.ROOT, "about %,.0f of %,d rows, drawn at random", numKept, numRows)
@@ -130,7 +126,8 @@ public record RowLimit(double maxValues, Duration maxScan, long seed) {
                 "about %,.0f rows from the start of %d of the input's %d partitions, which is biased if the input is sorted",
                 numKept,
                 lengths.size(),
-                order.size()));
+                order.size()),
+        perPartition > 0 ? Double.valueOf(numKept / numInInput) : null);
     return InternalRows.toTable(
         records.sparkSession(),
         thin(

@@ -257,6 +257,15 @@ final class ColumnProfile implements Serializable {
     return byUnit.size() == 1 && withoutUnit.count == 0 ? byUnit.keySet().iterator().next() : "";
   }
 
+  /** Returns the first unit that half of the cells have, or an empty string. */
+  String usualUnit() {
+    return byUnit.entrySet().stream()
+        .filter(each -> 2 * each.getValue().count >= numPresent)
+        .min(Map.Entry.comparingByValue(Occurrences.BY_POSITION))
+        .map(Map.Entry::getKey)
+        .orElse("");
+  }
+
   /** Returns the profile of the cells without their common unit. */
   ColumnProfile digits() {
     return unit().isEmpty() ? this : amounts();

@@ -1,7 +1,5 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.core.Setting;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.RawTable;
@@ -82,10 +80,9 @@ final class ColumnRoles {
         Setting.WEIGHT_COLUMN,
         Setting.EXPOSURE_COLUMN,
         Setting.IGNORE_COLUMNS);
-    require(
+    table.check(
         !features().isEmpty(),
-        "%s: expected feature columns, got the label only%s",
-        table.name(),
+        "expected feature columns, got the label only%s",
         table.width() == 1 && table.format() == FileFormat.CSV ? "; set " + Setting.SEPARATOR : "");
   }
 
@@ -94,12 +91,7 @@ final class ColumnRoles {
     for (Setting role : roles) {
       for (int c : of(role)) {
         Setting other = seen.put(c, role);
-        require(
-            other == null,
-            "%s: expected different columns for %s and %s",
-            table.name(),
-            other,
-            role);
+        table.check(other == null, "expected different columns for %s and %s", other, role);
       }
     }
   }
@@ -160,10 +152,9 @@ final class ColumnRoles {
 
   static int find(RawTable table, String name, Setting role) {
     int c = table.indexOf(name);
-    require(
+    table.check(
         c >= 0,
-        "%s: expected a column \"%s\", got %s; name one of them with %s",
-        table.name(),
+        "expected a column \"%s\", got %s; name one of them with %s",
         name,
         table.shownNames(),
         role);

@@ -5,7 +5,6 @@ import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Cells;
 import dev.triptych.spark.read.InputNotes;
-import dev.triptych.spark.read.RawTable;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -47,17 +46,21 @@ final class LabelColumn {
     return hasClasses ? LabelRule.MAX_CLASSES : ColumnProfile.FEW_VALUES;
   }
 
-  /** Finds the classes of a training table. */
+  /**
+   * Finds the classes of a training table.
+   *
+   * @param isAsWritten whether every word is a class, even NA
+   */
   static List<String> classes(
-      ProfiledColumn column, LabelKind kind, ColumnOptions options, InputNotes notes) {
+      ProfiledColumn column,
+      LabelKind kind,
+      ColumnOptions options,
+      boolean isAsWritten,
+      InputNotes notes) {
     requireValues(column);
-    RawTable raw = column.table().raw();
+
     ColumnProfile profile = column.profile();
     Map<String, Occurrences> values = new HashMap<>(profile.values.values());
-    boolean isAsWritten =
-        options
-            .names(Setting.CATEGORICAL_COLUMNS)
-            .anyMatch(name -> raw.indexOf(name) == column.index());
     if (isAsWritten) {
       values.putAll(profile.gapWords.values());
     }
@@ -108,7 +111,7 @@ final class LabelColumn {
             Setting.PROBLEM);
       }
     }
-    String place = raw.name() + ": column " + column.shownName();
+    String place = column.table().raw().name() + ": column " + column.shownName();
     return ClassLabels.of(
             place,
             usual.values(),
@@ -158,15 +161,12 @@ final class LabelColumn {
   }
 
   void noteMissing(InputNotes notes) {
-    long numClassWords =
-        column
-            .profile()
-            .gapWords
-            .byPosition()
-            .filter(seen -> classes.contains(seen.text))
-            .mapToLong(seen -> seen.count)
-            .sum();
-    column.noteRows(notes, "Left out", column.profile().missing.count - numClassWords, "a label");
+    ColumnProfile profile = column.profile();
+    long count = profile.missing.count;
+    for (Occurrences word : profile.gapWords.values().values()) {
+      count -= classes.contains(word.text) ? word.count : 0;
+    }
+    column.noteRows(notes, "Left out", count, "a label");
   }
 
   private static void requireValues(ProfiledColumn column) {

@@ -1,7 +1,5 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.core.Setting;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.InputNotes;
@@ -90,10 +88,9 @@ record MatchedTable(
             .filter(name -> !name.isEmpty() && !columns.containsKey(name))
             .distinct()
             .toList();
-    require(
+    raw.check(
         absent.isEmpty(),
-        "%s: expected the columns of the training data, but %s %s missing; it has %s",
-        raw.name(),
+        "expected the columns of the training data, but %s %s missing; it has %s",
         InputNotes.list(absent),
         absent.size() == 1 ? "is" : "are",
         raw.shownNames());
@@ -129,10 +126,9 @@ record MatchedTable(
     } else if (raw.hasHeader() != schema.hasHeader()) {
       notes.add("Columns", "of " + raw.name() + " matched by position");
     }
-    require(
+    raw.check(
         raw.width() == names.size() && raw.format() != FileFormat.JSON,
-        "%s: expected the %d columns of the training data in order, with or without the label, got %s; add headers to match by name",
-        raw.name(),
+        "expected the %d columns of the training data in order, with or without the label, got %s; add headers to match by name",
         schema.columns().size(),
         raw.shownNames());
     return names;

@@ -68,8 +68,9 @@ record ProfiledColumn(ProfiledTable table, int index, ColumnProfile profile) {
 
   /** Refuses the column unless a condition holds. The message starts with its name. */
   void require(boolean condition, String message, Object... values) {
-    Object[] all = ArrayUtils.addAll(new Object[] {table.raw().name(), shownName()}, values);
-    InvalidInputException.require(condition, "%s: column %s: " + message, all);
+    table
+        .raw()
+        .check(condition, "column %s: " + message, ArrayUtils.insert(0, values, shownName()));
   }
 
   void requireType(boolean condition, String expected) {
@@ -107,17 +108,11 @@ record ProfiledColumn(ProfiledTable table, int index, ColumnProfile profile) {
   /** Checks that each cell is a number or missing. */
   void requireNumbers(boolean allowsRanges, String wayOut, Object... values) {
     requireType(isTextOrNumber(), "numbers");
-    profile.byUnit.entrySet().stream()
-        .filter(each -> 2 * each.getValue().count >= profile.numPresent)
-        .min(Map.Entry.comparingByValue(Occurrences.BY_POSITION))
-        .map(Map.Entry::getKey)
-        .ifPresent(
-            usual ->
-                reject(
-                    inOtherUnits(usual).merge(profile.withoutUnit),
-                    inUnit(usual) + " like the other cells",
-                    wayOut,
-                    values));
+    String usual = profile.usualUnit();
+    if (!usual.isEmpty()) {
+      Occurrences others = inOtherUnits(usual).merge(profile.withoutUnit);
+      reject(others, inUnit(usual) + " like the other cells", wayOut, values);
+    }
     Occurrences bad = allowsRanges ? numbers().unreadable : numbers().invalid;
     String expected =
         LibsvmParser.expected(table.reader().decimal().parse(bad.text), "expected a finite number");

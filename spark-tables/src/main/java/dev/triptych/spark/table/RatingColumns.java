@@ -25,7 +25,16 @@ import org.jspecify.annotations.Nullable;
 final class RatingColumns {
   /** Words that mark a row of a CSV file as its header. */
   static final List<String> HEADER_WORDS =
-      List.of("rating user user_id userId customer customer_id item item_id product".split(" "));
+      List.of(
+          "rating",
+          "user",
+          "user_id",
+          "userId",
+          "customer",
+          "customer_id",
+          "item",
+          "item_id",
+          "product");
 
   // The usual names, and then the less usual ones.
   private static final List<Pattern> USER =
@@ -81,10 +90,7 @@ final class RatingColumns {
   }
 
   private List<Integer> findIds(List<Integer> candidates) {
-    require(
-        candidates.size() >= 2,
-        "%s: expected columns of user and item beside the rating",
-        table.name());
+    table.check(candidates.size() >= 2, "expected columns of user and item beside the rating");
     List<Integer> given =
         List.of(roles.column(Setting.USER_COLUMN), roles.column(Setting.ITEM_COLUMN));
     List<Integer> free = ListUtils.subtract(candidates, given);
@@ -95,10 +101,9 @@ final class RatingColumns {
     List<Integer> likely = withoutEventDetails(rest);
     Iterator<Integer> next = (likely.size() >= numOpen ? likely : rest).iterator();
     List<Integer> found = List.of(user < 0 ? next.next() : user, item < 0 ? next.next() : item);
-    require(
+    table.check(
         candidates.containsAll(found) && !found.get(0).equals(found.get(1)),
-        "%s: expected different columns for user, item and rating",
-        table.name());
+        "expected different columns for user, item and rating");
     boolean isGuess =
         numOpen > 0
             && (likely.size() < numOpen
@@ -182,12 +187,7 @@ final class RatingColumns {
   }
 
   private void requireClear(boolean isClear) {
-    require(
-        isClear,
-        "%s: cannot tell user and item among %s; set %s",
-        table.name(),
-        table.shownNames(),
-        unset());
+    table.check(isClear, "cannot tell user and item among %s; set %s", table.shownNames(), unset());
   }
 
   private String unset() {

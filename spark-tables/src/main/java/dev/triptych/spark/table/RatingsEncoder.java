@@ -1,7 +1,5 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.core.Setting;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Cells;
@@ -163,10 +161,9 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
    */
   public Dataset<Row> users(RawTable raw, String name) {
     int c = raw.width() == 1 && !raw.hasHeader() ? 0 : raw.indexOf(name);
-    require(
+    raw.check(
         c >= 0,
-        "%s: expected the column %s, or only IDs with %s false, got %s",
-        raw.name(),
+        "expected the column %s, or only IDs with %s false, got %s",
         name,
         Setting.HEADER,
         raw.shownNames());

@@ -1,7 +1,5 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.core.Setting;
 import java.util.regex.Pattern;
 
@@ -45,13 +43,15 @@ final class RowCounters {
     if (hasName(column, COUNTER_NAME)) {
       return fit.sortsLabels(x) || !fit.hasTrend(x);
     }
-    require(
-        isOnlyFeature || !fit.sortsLabels(x),
-        "%s: column %s counts the rows, which are sorted by the label; list it in %s if it is a row number, else in %s",
-        column.table().raw().name(),
-        column.shownName(),
-        Setting.IGNORE_COLUMNS,
-        Setting.NUMERIC_COLUMNS);
+    column
+        .table()
+        .raw()
+        .check(
+            isOnlyFeature || !fit.sortsLabels(x),
+            "column %s counts the rows, which are sorted by the label; list it in %s if it is a row number, else in %s",
+            column.shownName(),
+            Setting.IGNORE_COLUMNS,
+            Setting.NUMERIC_COLUMNS);
     return false;
   }
 

@@ -1,7 +1,5 @@
 package dev.triptych.spark.table;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.core.Setting;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.Holdout;
@@ -43,7 +41,7 @@ public record TableEncoder(
     ProfiledTable table =
         TotalsRow.removed(whole, isPlain, notes).map(body -> profiled(body, roles)).orElse(whole);
     RawTable raw = table.raw();
-    LabelColumn label = label(table.column(roles.label()));
+    LabelColumn label = label(table, roles);
 
     // Fields often mix numbers and words, which must not make the whole table unusable.
     nested.paths().keySet().stream()
@@ -63,10 +61,9 @@ public record TableEncoder(
     Dataset<Row> training = (parts == null ? labeled : parts.training()).records();
 
     int numHashed = FeatureFitting.complete(features, training, roles, columns.numHashed(), notes);
-    require(
+    raw.check(
         !features.isEmpty(),
-        "%s: expected feature columns, but all were dropped: %s; %s, %s or %s keeps a column",
-        raw.name(),
+        "expected feature columns, but all were dropped: %s; %s, %s or %s keeps a column",
         InputNotes.list(roles.describeDropped()),
         Setting.NUMERIC_COLUMNS,
         Setting.CATEGORICAL_COLUMNS,
@@ -98,14 +95,17 @@ public record TableEncoder(
     return ProfiledTable.of(raw, reading, maxValues, label, null);
   }
 
-  private LabelColumn label(ProfiledColumn column) {
-    require(
-        columns.label() != null || !RowCounters.isNamedIndex(column),
-        "%s: expected a label, but the first column is a row index; set %s",
-        column.table().raw().name(),
-        Setting.LABEL_COLUMN);
+  private LabelColumn label(ProfiledTable table, ColumnRoles roles) {
+    ProfiledColumn column = table.column(roles.label());
+    table
+        .raw()
+        .check(
+            columns.label() != null || !RowCounters.isNamedIndex(column),
+            "expected a label, but the first column is a row index; set %s",
+            Setting.LABEL_COLUMN);
+    boolean isAsWritten = roles.has(column.index(), Setting.CATEGORICAL_COLUMNS);
     List<String> classes =
-        hasClasses() ? LabelColumn.classes(column, kind, columns, notes) : List.of();
+        hasClasses() ? LabelColumn.classes(column, kind, columns, isAsWritten, notes) : List.of();
     LabelColumn label = new LabelColumn(column, classes, kind);
     label.noteMissing(notes);
     return label;
@@ -120,10 +120,9 @@ public record TableEncoder(
             && raw.indexOf(trained.features().get(0).name()) < 0;
     InputSchema schema = hasOtherLayout ? byPosition(raw, trained) : trained;
     MatchedTable matched = MatchedTable.of(raw, schema, reading, notes);
-    require(
+    raw.check(
         matched.label() != null,
-        "%s: expected the label column %s, got %s; to score rows without labels, use predict",
-        raw.name(),
+        "expected the label column %s, got %s; to score rows without labels, use predict",
         schema.label(),
         raw.shownNames());
     LabelColumn label =
@@ -143,10 +142,9 @@ public record TableEncoder(
         new TableEncoder(reading, ColumnOptions.ofNumbers(columns.label()), kind, new InputNotes())
             .fit(raw, null)
             .schema();
-    require(
+    raw.check(
         own.hasOnlyNumbers() && own.numFeatures() == trained.numFeatures(),
-        "%s: expected %d numeric features like the training data, got the columns %s",
-        raw.name(),
+        "expected %d numeric features like the training data, got the columns %s",
         trained.numFeatures(),
         raw.shownNames());
     notes.warn(

@@ -138,7 +138,7 @@ final class TableProfile implements Serializable {
         "%s: %s",
         profile.place(table, profile.malformed),
         profile.malformed.text);
-    require(profile.numRows > 0, "%s: no examples (empty)", table.name());
+    table.check(profile.numRows > 0, "no examples (empty)");
     return profile;
   }
 
@@ -221,11 +221,7 @@ final class TableProfile implements Serializable {
                         && split.getKey().compareTo(first.split) < 0)
             .mapToLong(Map.Entry::getValue)
             .sum();
-    return file(table, first) + ": row " + (before + first.record + 1);
-  }
-
-  private static String file(RawTable table, Occurrences first) {
-    String file = RecordCursor.fileOf(first.split);
-    return file.isEmpty() ? table.name() : DataFiles.shown(URI.create(file));
+    String name = file.isEmpty() ? table.name() : DataFiles.shown(URI.create(file));
+    return name + ": row " + (before + first.record + 1);
   }
 }
