@@ -237,6 +237,23 @@ class GossipTrainerIT {
   }
 
   @Test
+  void aDivergedNodeAlsoStopsThoseThatNeverHearFromIt() {
+    List<ExampleBlock> blocks = oneTargetEach(4);
+    blocks.set(0, ExampleBlock.dense(1, new double[] {1}, new double[] {1e3}));
+    Topology parts = TopologyFile.parse("parts", List.of("0 1", "2 3"), 4);
+    GossipSettings endless = on(settings(4, 1e9, 0, 0.1, new Sgd(), null), parts, "dpsgd");
+
+    TrainingRun trained =
+        train(
+            squaredInOneDimension(),
+            blocks,
+            new GossipSettings(endless.run(), endless.graph(), endless.algorithm(), true));
+
+    assertThat(trained.stopReason()).isEqualTo(StopReason.DIVERGED);
+    assertThat(trained.divergedAtUpdate()).isBetween(50L, 70L);
+  }
+
+  @Test
   void graphInTwoPartsIsRefusedUnlessAllowedAndThenEachPartReachesItsOwnConsensus() {
     Topology parts =
         TopologyFile.parse(
