@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from pyspark.ml.param import Param, Params, TypeConverters
 from pyspark.ml.wrapper import JavaParams
 
-Self = TypeVar("Self", bound="DeclaredParams")
+if TYPE_CHECKING:
+    from typing_extensions import Self
 
 
 def _param(name: str, converter: Any, doc: str) -> Param[Any]:
@@ -24,7 +25,7 @@ class DeclaredParams(JavaParams):
         "Supported options: sync, async, gossip.",
     )
 
-    def setMode(self: Self, value: str) -> Self:
+    def setMode(self, value: str) -> Self:
         """Sets the value of :py:attr:`mode`."""
         self._set(mode=value)
         return self
@@ -40,7 +41,7 @@ class DeclaredParams(JavaParams):
         "or at most one worker per task slot",
     )
 
-    def setNumWorkers(self: Self, value: int) -> Self:
+    def setNumWorkers(self, value: int) -> Self:
         """Sets the value of :py:attr:`numWorkers`."""
         self._set(numWorkers=value)
         return self
@@ -56,7 +57,7 @@ class DeclaredParams(JavaParams):
         "executor; not used with numWorkers, batchSize or an algorithm of workers",
     )
 
-    def setNumReplicas(self: Self, value: int) -> Self:
+    def setNumReplicas(self, value: int) -> Self:
         """Sets the value of :py:attr:`numReplicas`."""
         self._set(numReplicas=value)
         return self
@@ -72,7 +73,7 @@ class DeclaredParams(JavaParams):
         "default early stopping and refinement",
     )
 
-    def setEpochs(self: Self, value: float) -> Self:
+    def setEpochs(self, value: float) -> Self:
         """Sets the value of :py:attr:`epochs`."""
         self._set(epochs=value)
         return self
@@ -87,7 +88,7 @@ class DeclaredParams(JavaParams):
         "mini-batch size per worker (>= 0), 0 for full batch; if not set, chosen from the number of examples",
     )
 
-    def setBatchSize(self: Self, value: int) -> Self:
+    def setBatchSize(self, value: int) -> Self:
         """Sets the value of :py:attr:`batchSize`."""
         self._set(batchSize=value)
         return self
@@ -102,7 +103,7 @@ class DeclaredParams(JavaParams):
         "initial step size (> 0); if not set, tuned on the data",
     )
 
-    def setStepSize(self: Self, value: float) -> Self:
+    def setStepSize(self, value: float) -> Self:
         """Sets the value of :py:attr:`stepSize`."""
         self._set(stepSize=value)
         return self
@@ -118,7 +119,7 @@ class DeclaredParams(JavaParams):
         "inverse, inverse-sqrt.",
     )
 
-    def setSchedule(self: Self, value: str) -> Self:
+    def setSchedule(self, value: str) -> Self:
         """Sets the value of :py:attr:`schedule`."""
         self._set(schedule=value)
         return self
@@ -134,7 +135,7 @@ class DeclaredParams(JavaParams):
         "momentum, nesterov, adagrad, adam, ftrl.",
     )
 
-    def setOptimizer(self: Self, value: str) -> Self:
+    def setOptimizer(self, value: str) -> Self:
         """Sets the value of :py:attr:`optimizer`."""
         self._set(optimizer=value)
         return self
@@ -149,7 +150,7 @@ class DeclaredParams(JavaParams):
         "random seed; by default a hash of the class name",
     )
 
-    def setSeed(self: Self, value: int) -> Self:
+    def setSeed(self, value: int) -> Self:
         """Sets the value of :py:attr:`seed`."""
         self._set(seed=value)
         return self
@@ -164,7 +165,7 @@ class DeclaredParams(JavaParams):
         "timeout in seconds (> 0) for waits between workers; if not set, three times spark.network.timeout",
     )
 
-    def setMaxWait(self: Self, value: float) -> Self:
+    def setMaxWait(self, value: float) -> Self:
         """Sets the value of :py:attr:`maxWait`."""
         self._set(maxWait=value)
         return self
@@ -180,7 +181,7 @@ class DeclaredParams(JavaParams):
         "objective after training",
     )
 
-    def setTracePoints(self: Self, value: int) -> Self:
+    def setTracePoints(self, value: int) -> Self:
         """Sets the value of :py:attr:`tracePoints`."""
         self._set(tracePoints=value)
         return self
@@ -196,7 +197,7 @@ class DeclaredParams(JavaParams):
         "and gossip modes unless epochs or optimizer is set",
     )
 
-    def setRefinement(self: Self, value: bool) -> Self:
+    def setRefinement(self, value: bool) -> Self:
         """Sets the value of :py:attr:`refinement`."""
         self._set(refinement=value)
         return self
@@ -212,7 +213,7 @@ class DeclaredParams(JavaParams):
         "factorization machines, ALS and networks unless epochs is set, else none",
     )
 
-    def setValidationFraction(self: Self, value: float) -> Self:
+    def setValidationFraction(self, value: float) -> Self:
         """Sets the value of :py:attr:`validationFraction`."""
         self._set(validationFraction=value)
         return self
@@ -227,7 +228,7 @@ class DeclaredParams(JavaParams):
         "name of a boolean column: true marks a validation row, false or null a training row",
     )
 
-    def setValidationIndicatorCol(self: Self, value: str) -> Self:
+    def setValidationIndicatorCol(self, value: str) -> Self:
         """Sets the value of :py:attr:`validationIndicatorCol`."""
         self._set(validationIndicatorCol=value)
         return self
@@ -242,7 +243,7 @@ class DeclaredParams(JavaParams):
         "directory for checkpoints; if not set, none are written",
     )
 
-    def setCheckpointDir(self: Self, value: str) -> Self:
+    def setCheckpointDir(self, value: str) -> Self:
         """Sets the value of :py:attr:`checkpointDir`."""
         self._set(checkpointDir=value)
         return self
@@ -257,7 +258,7 @@ class DeclaredParams(JavaParams):
         "seconds (> 0) between two checkpoints; if not set, 60",
     )
 
-    def setCheckpointSeconds(self: Self, value: float) -> Self:
+    def setCheckpointSeconds(self, value: float) -> Self:
         """Sets the value of :py:attr:`checkpointSeconds`."""
         self._set(checkpointSeconds=value)
         return self
@@ -274,7 +275,7 @@ class DeclaredParams(JavaParams):
         "checkpointDir of an earlier fit to continue; if not set, fit anew",
     )
 
-    def setResumeFrom(self: Self, value: str) -> Self:
+    def setResumeFrom(self, value: str) -> Self:
         """Sets the value of :py:attr:`resumeFrom`."""
         self._set(resumeFrom=value)
         return self
@@ -291,7 +292,7 @@ class DeclaredParams(JavaParams):
         "local-sgd, svrg, lbfgs.",
     )
 
-    def setSyncAlgorithm(self: Self, value: str) -> Self:
+    def setSyncAlgorithm(self, value: str) -> Self:
         """Sets the value of :py:attr:`syncAlgorithm`."""
         self._set(syncAlgorithm=value)
         return self
@@ -307,7 +308,7 @@ class DeclaredParams(JavaParams):
         "models only). Supported options: data, model.",
     )
 
-    def setSyncParallelism(self: Self, value: str) -> Self:
+    def setSyncParallelism(self, value: str) -> Self:
         """Sets the value of :py:attr:`syncParallelism`."""
         self._set(syncParallelism=value)
         return self
@@ -325,7 +326,7 @@ class DeclaredParams(JavaParams):
         "networks, else tree. Supported options: tree, reduce-scatter, all-reduce.",
     )
 
-    def setAggregation(self: Self, value: str) -> Self:
+    def setAggregation(self, value: str) -> Self:
         """Sets the value of :py:attr:`aggregation`."""
         self._set(aggregation=value)
         return self
@@ -340,7 +341,7 @@ class DeclaredParams(JavaParams):
         "maximum passes of local SGD (>= 0) that warm-start lbfgs, in addition to maxIter; if not set, none",
     )
 
-    def setLocalPasses(self: Self, value: int) -> Self:
+    def setLocalPasses(self, value: int) -> Self:
         """Sets the value of :py:attr:`localPasses`."""
         self._set(localPasses=value)
         return self
@@ -357,7 +358,7 @@ class DeclaredParams(JavaParams):
         "number of parameter servers in async mode (>= 1); if not set, planned",
     )
 
-    def setNumServers(self: Self, value: int) -> Self:
+    def setNumServers(self, value: int) -> Self:
         """Sets the value of :py:attr:`numServers`."""
         self._set(numServers=value)
         return self
@@ -373,7 +374,7 @@ class DeclaredParams(JavaParams):
         "options: auto, driver, executors.",
     )
 
-    def setDeployment(self: Self, value: str) -> Self:
+    def setDeployment(self, value: str) -> Self:
         """Sets the value of :py:attr:`deployment`."""
         self._set(deployment=value)
         return self
@@ -389,7 +390,7 @@ class DeclaredParams(JavaParams):
         "asynchronous, the default). Supported options: bsp, ssp, asp.",
     )
 
-    def setConsistency(self: Self, value: str) -> Self:
+    def setConsistency(self, value: str) -> Self:
         """Sets the value of :py:attr:`consistency`."""
         self._set(consistency=value)
         return self
@@ -404,7 +405,7 @@ class DeclaredParams(JavaParams):
         "steps a worker may be ahead of the slowest (>= 0) under consistency ssp",
     )
 
-    def setStaleness(self: Self, value: int) -> Self:
+    def setStaleness(self, value: int) -> Self:
         """Sets the value of :py:attr:`staleness`."""
         self._set(staleness=value)
         return self
@@ -420,7 +421,7 @@ class DeclaredParams(JavaParams):
         "the rows of slow ones",
     )
 
-    def setPinRows(self: Self, value: bool) -> Self:
+    def setPinRows(self, value: bool) -> Self:
         """Sets the value of :py:attr:`pinRows`."""
         self._set(pinRows=value)
         return self
@@ -438,7 +439,7 @@ class DeclaredParams(JavaParams):
         "not set, planned",
     )
 
-    def setTopology(self: Self, value: str) -> Self:
+    def setTopology(self, value: str) -> Self:
         """Sets the value of :py:attr:`topology`."""
         self._set(topology=value)
         return self
@@ -454,7 +455,7 @@ class DeclaredParams(JavaParams):
         "uniform-without-self, lazy-metropolis, lazy-uniform, symmetrized, fastest, column-stochastic, file.",
     )
 
-    def setMixing(self: Self, value: str) -> Self:
+    def setMixing(self, value: str) -> Self:
         """Sets the value of :py:attr:`mixing`."""
         self._set(mixing=value)
         return self
@@ -470,7 +471,7 @@ class DeclaredParams(JavaParams):
         "options: dpsgd, dpsgd-atc, ad-psgd, gradient-tracking, extra, d2, push-sum, choco, quasi-global-momentum.",
     )
 
-    def setGossipAlgorithm(self: Self, value: str) -> Self:
+    def setGossipAlgorithm(self, value: str) -> Self:
         """Sets the value of :py:attr:`gossipAlgorithm`."""
         self._set(gossipAlgorithm=value)
         return self

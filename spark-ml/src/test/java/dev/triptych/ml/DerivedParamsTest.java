@@ -41,12 +41,13 @@ class DerivedParamsTest {
 
       from __future__ import annotations
 
-      from typing import Any, TypeVar, cast
+      from typing import TYPE_CHECKING, Any, cast
 
       from pyspark.ml.param import Param, Params, TypeConverters
       from pyspark.ml.wrapper import JavaParams
 
-      Self = TypeVar("Self", bound="DeclaredParams")
+      if TYPE_CHECKING:
+          from typing_extensions import Self
 
 
       def _param(name: str, converter: Any, doc: str) -> Param[Any]:
@@ -97,7 +98,7 @@ class DerivedParamsTest {
                 "%5$s",
             )
 
-            def set%2$s(self: Self, value: %3$s) -> Self:
+            def set%2$s(self, value: %3$s) -> Self:
                 \"""Sets the value of :py:attr:`%1$s`.\"""
                 self._set(%1$s=value)
                 return self
