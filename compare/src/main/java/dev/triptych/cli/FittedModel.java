@@ -17,7 +17,7 @@ record FittedModel(Model model, double[] weights) {
    * features add an intercept if there was none.
    */
   FittedModel unscaled(FeatureScaling scaling) {
-    Model raw = scaling.shiftedFeatures().length == 0 ? model : withIntercepts(model);
+    Model raw = scaling.shifted().length == 0 ? model : withIntercepts(model);
     double[] result = Arrays.copyOf(weights, raw.numParameters());
     int width = model.parametersPerFeature();
     double[] shifted = new double[width];
@@ -27,7 +27,7 @@ record FittedModel(Model model, double[] weights) {
         shifted[p] += result[j * width + p] * scaling.shiftOf(j);
       }
     }
-    if (scaling.shiftedFeatures().length > 0) {
+    if (scaling.shifted().length > 0) {
       if (raw instanceof FactorizationMachine machine) {
         unshift(machine, result, shifted, scaling);
       } else {

@@ -3,7 +3,6 @@ package dev.triptych.experiment;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.core.metrics.ExposureSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
@@ -21,7 +20,7 @@ import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.Ratings;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.BestConstant;
-import dev.triptych.spark.evaluate.ValidationRows;
+import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.table.InputSchema;
 import java.math.BigDecimal;
@@ -160,22 +159,12 @@ public record LoadedProblem(
     JavaRDD<ExampleBlock> test = data().test();
     if (log != null && log.test() != null) {
       return log.baseline(log.test());
-    } else if (test != null && !input.schema().exposure().isEmpty()) {
-      return test.aggregate(new ExposureSums(), LoadedProblem::addCounts, ExposureSums::merge)
-          .constantMetrics();
+    } else if (test == null) {
+      return Map.of();
     }
-    return test == null
-        ? Map.of()
-        : ValidationRows.labels(
-                test.map(block -> block.withWeights(null)), objective().model().labelKind())
-            .constantMetrics();
-  }
-
-  private static ExposureSums addCounts(ExposureSums sums, ExampleBlock rates) {
-    for (int r = 0; r < rates.numRows(); r++) {
-      sums.add(rates.label(r) * rates.weight(r), rates.weight(r));
-    }
-    return sums;
+    return input.schema().exposure().isEmpty()
+        ? SnapshotEvaluator.constantMetrics(test, objective().model().labelKind())
+        : SnapshotEvaluator.constantRateMetrics(test);
   }
 
   boolean isLocal() {

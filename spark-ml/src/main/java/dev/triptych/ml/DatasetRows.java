@@ -10,7 +10,6 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureIndex;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.data.LabelReader;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.family.linear.GramPlan;
 import dev.triptych.core.family.linear.Softmax;
@@ -29,7 +28,6 @@ import dev.triptych.spark.data.OccurringFeatures;
 import dev.triptych.spark.data.PackedRows;
 import dev.triptych.spark.data.RowSummary;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.data.VectorRows;
 import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
@@ -267,7 +265,7 @@ public final class DatasetRows implements AutoCloseable {
 
   /** Reads and caches the rows; a Spark job. */
   private PackedRows read() {
-    PackedRows rows = VectorRows.read(table, largestClass, aggregationDepth());
+    PackedRows rows = PackedRows.ofVectors(table, largestClass, aggregationDepth());
     packed = rows;
     if (rows.hasInvalidRow()) {
       checked.get().count(); // Fails with MLlib's message.
@@ -380,7 +378,7 @@ public final class DatasetRows implements AutoCloseable {
     RowSummary seen = rows.summary();
     FeatureStatistics labels = seen.profile().labels();
     ValidationColumn.requireRows(params, labels.numRows());
-    VectorRows.requireSize(statistics().numFeatures(), seen.numFeatures());
+    RowSummary.requireSize(statistics().numFeatures(), seen.numFeatures());
     BlockTransform labeling = labeling(model.labelKind(), labels);
     require(
         !(model instanceof Softmax softmax) || seen.classWeights().length <= softmax.numClasses(),
@@ -402,8 +400,8 @@ public final class DatasetRows implements AutoCloseable {
   /** Checks the range of the labels, and returns the transform to those of a model. */
   private BlockTransform labeling(LabelKind kind, FeatureStatistics seen) {
     String labelCol = ((PredictorParams) params).getLabelCol();
-    LabelReader labels =
-        new LabelReader(
+    LabelRule.Reader labels =
+        new LabelRule.Reader(
             new LabelRule(kind, kind == LabelKind.BINARY ? Map.of(0.0, -1.0, 1.0, 1.0) : Map.of()));
     for (double label : new double[] {seen.min(0), seen.max(0)}) {
       require(

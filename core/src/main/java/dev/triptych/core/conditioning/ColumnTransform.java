@@ -1,8 +1,7 @@
 package dev.triptych.core.conditioning;
 
-import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.data.Rounding;
 import dev.triptych.core.model.Objective;
 import java.io.Serializable;
 import java.util.Locale;
@@ -11,12 +10,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps feature j to (x_j − μ_j) s_j. Only numeric columns that are non-zero in more than half of
- * the rows are centered, so sparse data stays sparse; in the others the mean is at most the
- * standard deviation anyway. The factor is s_j = 1/√(m_j + 4λ), where m_j is the variance of a
- * centered column and the mean square of the non-zero values of any other. Immutable.
+ * The scaling (x_j − μ_j) s_j that conditions a problem, and why it is needed. Only numeric columns
+ * that are non-zero in more than half of the rows are centered, so sparse data stays sparse; in the
+ * others the mean is at most the standard deviation anyway. The factor is s_j = 1/√(m_j + 4λ),
+ * where m_j is the variance of a centered column and the mean square of the non-zero values of any
+ * other. Immutable.
  */
-final class ColumnTransform implements Serializable {
+record ColumnTransform(FeatureScaling scaling, String reason) implements Serializable {
   /** Sizes that differ by more than this ratio need different step sizes. */
   static final double MAX_RATIO = 10;
 
@@ -24,19 +24,6 @@ final class ColumnTransform implements Serializable {
   static final double MAX_OFFSET = 3;
 
   private static final double TINY = 1e-3;
-
-  final double[] factors;
-  final int[] centered;
-  final double[] means;
-
-  final String reason;
-
-  ColumnTransform(double[] factors, int[] centered, double[] means, String reason) {
-    this.reason = reason;
-    this.factors = factors;
-    this.centered = centered;
-    this.means = means;
-  }
 
   /**
    * Returns the transform, or null if the features are well scaled as they are.
@@ -69,10 +56,10 @@ final class ColumnTransform implements Serializable {
         square = columns.variance(j);
         hasOffset |= Math.abs(mean) > MAX_OFFSET * Math.sqrt(square);
         centered.add(j);
-        means.add(Rounding.relativeTo(Math.sqrt(square), mean));
+        means.add(FeatureStatistics.rounded(Math.sqrt(square), mean));
       }
       double size = Math.sqrt(square + 4 * objective.penaltyCurvature(j));
-      factors[j] = Rounding.relativeTo(1 / size, 1 / size);
+      factors[j] = FeatureStatistics.rounded(1 / size, 1 / size);
       largest = Math.max(largest, size);
       if (isCommon || rareColumnsCount) {
         smallest = Math.min(smallest, size);
@@ -90,12 +77,6 @@ final class ColumnTransform implements Serializable {
                 ? String.format(Locale.ROOT, "scales differ by a factor of %,.0f", ratio)
                 : "all values are tiny";
     return new ColumnTransform(
-        factors, centered.build().toArray(), means.build().toArray(), reason);
-  }
-
-  ExampleBlock apply(ExampleBlock block) {
-    return centered.length == 0 || block.numRows() == 0
-        ? block.scaleColumns(factors)
-        : block.standardizeColumns(centered, means, factors);
+        new FeatureScaling(factors, centered.build().toArray(), means.build().toArray()), reason);
   }
 }

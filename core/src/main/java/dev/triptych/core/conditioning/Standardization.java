@@ -1,8 +1,8 @@
 package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.data.Rounding;
 import dev.triptych.core.loss.HuberLoss;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.PoissonLoss;
@@ -59,19 +59,19 @@ public final class Standardization implements Serializable {
     double deviation = Math.sqrt(profile.labels.variance(0));
     boolean isSquared = loss instanceof SquaredLoss;
     boolean mayShift = hasIntercept && (isSquared || loss instanceof HuberLoss);
-    double offset = mayShift ? Rounding.relativeTo(deviation, mean) : 0;
+    double offset = mayShift ? FeatureStatistics.rounded(deviation, mean) : 0;
     boolean mayScale = isSquared && deviation > 0 && Double.isFinite(deviation);
     double unit =
         loss instanceof HuberLoss huber
             ? huber.noise()
-            : mayScale ? Rounding.relativeTo(deviation, deviation) : 1;
+            : mayScale ? FeatureStatistics.rounded(deviation, deviation) : 1;
     double rate = hasIntercept && loss instanceof PoissonLoss && mean > 0 ? mean : 1;
     boolean isNeeded =
         columns != null
             || isFarFromOne(unit)
             || isFarFromOne(rate)
             || Math.abs(offset) > ColumnTransform.MAX_OFFSET * unit;
-    double intercept = offset + Rounding.relativeTo(1, Math.log(rate));
+    double intercept = offset + FeatureStatistics.rounded(1, Math.log(rate));
     return isNeeded ? new Standardization(model, columns, offset, unit, intercept) : null;
   }
 
@@ -85,7 +85,7 @@ public final class Standardization implements Serializable {
     boolean keepsColumns = centered.length == 0 && FeatureTransform.unlessOnes(factors) == null;
     return new Standardization(
         (Standardizable) model,
-        keepsColumns ? null : new ColumnTransform(factors, centered, means, ""),
+        keepsColumns ? null : new ColumnTransform(new FeatureScaling(factors, centered, means), ""),
         0,
         labelUnit,
         0);
@@ -100,13 +100,15 @@ public final class Standardization implements Serializable {
   }
 
   String reason() {
-    return columns != null ? columns.reason : "the labels are far from unit size";
+    return columns != null ? columns.reason() : "the labels are far from unit size";
   }
 
   FeatureStatistics apply(FeatureStatistics features) {
     return columns == null
         ? features
-        : features.centered(columns.centered, columns.means).scaled(columns.factors);
+        : features
+            .centered(columns.scaling().shifted(), columns.scaling().shifts())
+            .scaled(columns.scaling().factors());
   }
 
   /** Returns σ. */
@@ -128,7 +130,7 @@ public final class Standardization implements Serializable {
   public ExampleBlock apply(ExampleBlock block) {
     double[] labels = new double[block.numRows()];
     Arrays.setAll(labels, r -> (block.label(r) - labelOffset) / labelUnit);
-    return (columns == null ? block : columns.apply(block)).withLabels(labels);
+    return (columns == null ? block : columns.scaling().apply(block)).withLabels(labels);
   }
 
   /**
@@ -160,7 +162,7 @@ public final class Standardization implements Serializable {
   }
 
   private double factor(int feature) {
-    return columns == null ? 1 : columns.factors[feature];
+    return columns == null ? 1 : columns.scaling().factors()[feature];
   }
 
   /** Returns the size of a new weight of 1 in the original units. */
@@ -192,11 +194,11 @@ public final class Standardization implements Serializable {
     if (labelOffset != 0) {
       weights[model.numPenalized()] += sign * labelOffset;
     }
-    if (columns != null && columns.centered.length > 0) {
+    if (columns != null && columns.scaling().shifted().length > 0) {
       model.shift(
           weights,
-          columns.centered,
-          Arrays.stream(columns.means).map(mean -> -sign * mean).toArray());
+          columns.scaling().shifted(),
+          Arrays.stream(columns.scaling().shifts()).map(mean -> -sign * mean).toArray());
     }
   }
 }

@@ -1,7 +1,11 @@
 package dev.triptych.core.data;
 
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * A block over the features that it stores, and no others: column k of {@link #rows()} is feature
@@ -12,6 +16,9 @@ import java.util.Arrays;
  * serializer cannot read records.
  */
 public final class CompactBlock implements Serializable {
+  /** One of the {@link #parts} ends after the row with which it needs this many weights. */
+  public static final int MAX_PART_WEIGHTS = 1 << 22;
+
   private final int[] features;
   private final ExampleBlock rows;
   private final FeatureFrequency frequency;
@@ -93,5 +100,29 @@ public final class CompactBlock implements Serializable {
   /** p by column, among all examples of the data set. */
   public FeatureFrequency frequency() {
     return frequency;
+  }
+
+  /**
+   * Cuts a block into parts that each need a bounded number of weights, one at a time. Held-out
+   * ratings stay with their {@linkplain RatingRows#withContext context}.
+   */
+  public static Iterator<CompactBlock> parts(ExampleBlock block, int weightsPerFeature) {
+    ExampleBlock sparse = block.withLayout(block.numFeatures(), false);
+    if ((long) block.numFeatures() * weightsPerFeature <= MAX_PART_WEIGHTS) {
+      return List.of(of(sparse)).iterator();
+    }
+    List<Integer> starts = new ArrayList<>(List.of(0));
+    long size = 0;
+    for (int row = 0; row < sparse.numRows(); row++) {
+      if (size >= MAX_PART_WEIGHTS && (sparse.weight(0) > 0 || sparse.weight(row) == 0)) {
+        starts.add(row);
+        size = 0;
+      }
+      size += (long) sparse.rowLength(row) * weightsPerFeature;
+    }
+    starts.add(sparse.numRows());
+    return IntStream.range(1, starts.size())
+        .mapToObj(k -> of(sparse.pick(IntStream.range(starts.get(k - 1), starts.get(k)).toArray())))
+        .iterator();
   }
 }

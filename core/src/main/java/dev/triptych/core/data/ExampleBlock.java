@@ -419,16 +419,6 @@ public final class ExampleBlock implements Serializable {
   }
 
   /**
-   * Like {@link #scaleColumns}, after subtracting means. Every row then stores the centered
-   * columns.
-   *
-   * @param centered ascending, one for each of the means
-   */
-  public ExampleBlock standardizeColumns(int[] centered, double[] means, double[] factors) {
-    return withRows(CenteredRows.of(rows(), centered, means, factors));
-  }
-
-  /**
    * The same examples over {@code features.length} columns, column k standing for feature {@code
    * features[k]}. Shares all but the column numbers with this block.
    *

@@ -3,48 +3,42 @@ package dev.triptych.core.data;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * x_j ← (x_j − shift_j) · factor_j for every feature. Features with a shift of 0 keep their zeros
- * unstored; one with another shift gets an entry in every row. Immutable and thread-safe.
+ * Maps feature j to (x_j − μ_j) s_j. A feature without a shift μ_j keeps its zeros unstored, and
+ * one with a shift gets a value in every row. The arrays are not copied.
+ *
+ * @param factors s by feature
+ * @param shifted the features that have a shift, ascending
+ * @param shifts μ, one for each of those
  */
-public final class FeatureScaling implements Serializable {
-  private final double[] factors;
-  private final double @Nullable [] shifts;
-  private final int[] shifted;
-
-  private FeatureScaling(double[] factors, double @Nullable [] shifts) {
-    this.factors = factors;
-    this.shifts = shifts;
-    int count = 0;
-    int[] found = new int[shifts == null ? 0 : shifts.length];
-    for (int j = 0; j < found.length; j++) {
-      if (shifts != null && shifts[j] != 0) {
-        found[count++] = j;
-      }
-    }
-    this.shifted = Arrays.copyOf(found, count);
+@SuppressWarnings("ArrayRecordComponent")
+public record FeatureScaling(double[] factors, int[] shifted, double[] shifts)
+    implements Serializable {
+  private FeatureScaling(double[] factors) {
+    this(factors, new int[0], new double[0]);
   }
 
   /** Every value times {@code factor}. */
   public static FeatureScaling factor(int numFeatures, double factor) {
     double[] factors = new double[numFeatures];
     Arrays.fill(factors, factor);
-    return new FeatureScaling(factors, null);
+    return new FeatureScaling(factors);
   }
 
   /** Every feature to [0, 1] over all rows, unstored zeros included; a constant one becomes 0. */
   public static FeatureScaling minMax(FeatureStatistics statistics) {
-    int numFeatures = statistics.numFeatures();
-    double[] factors = new double[numFeatures];
-    double[] shifts = new double[numFeatures];
-    for (int j = 0; j < numFeatures; j++) {
+    double[] factors = new double[statistics.numFeatures()];
+    for (int j = 0; j < factors.length; j++) {
       double range = statistics.max(j) - statistics.min(j);
       factors[j] = range > 0 ? 1 / range : 1;
-      shifts[j] = statistics.min(j);
     }
-    return new FeatureScaling(factors, shifts);
+    int[] shifted =
+        IntStream.range(0, factors.length).filter(j -> statistics.min(j) != 0).toArray();
+    return new FeatureScaling(
+        factors, shifted, Arrays.stream(shifted).mapToDouble(statistics::min).toArray());
   }
 
   /**
@@ -57,7 +51,7 @@ public final class FeatureScaling implements Serializable {
       double deviation = statistics.standardDeviation(j);
       factors[j] = deviation > 0 ? 1 / deviation : 1;
     }
-    return new FeatureScaling(factors, null);
+    return new FeatureScaling(factors);
   }
 
   /**
@@ -79,12 +73,12 @@ public final class FeatureScaling implements Serializable {
       // Rounded, because a checkpoint must find the same values on any cluster.
       factors[j] =
           hasUnit.test(j) && size > 0 && size < Double.POSITIVE_INFINITY
-              ? 1 / Rounding.relativeTo(size, size)
+              ? 1 / FeatureStatistics.rounded(size, size)
               : 1;
     }
     return Arrays.stream(factors).allMatch(factor -> factor == 1)
         ? null
-        : new FeatureScaling(factors, null);
+        : new FeatureScaling(factors);
   }
 
   public double factorOf(int feature) {
@@ -92,48 +86,17 @@ public final class FeatureScaling implements Serializable {
   }
 
   public double shiftOf(int feature) {
-    return shifts == null ? 0 : shifts[feature];
+    int position = Arrays.binarySearch(shifted, feature);
+    return position < 0 ? 0 : shifts[position];
   }
 
-  /** Features that get an entry in every row, ascending. */
-  public int[] shiftedFeatures() {
-    return shifted.clone();
-  }
-
-  /** The scaled examples; sparse ones where features are shifted. */
+  /** Returns the scaled examples. A block may lack the last features. */
   public ExampleBlock apply(ExampleBlock block) {
-    return shifts == null || shifted.length == 0
-        ? block.scaleColumns(factors)
-        : shift(block, shifts);
-  }
-
-  private ExampleBlock shift(ExampleBlock block, double[] subtrahends) {
-    BlockBuilder rows = new BlockBuilder(factors.length);
-    int[] indices = new int[factors.length];
-    double[] values = new double[factors.length];
-    for (int r = 0; r < block.numRows(); r++) {
-      int length = block.rowLength(r);
-      int next = 0;
-      int s = 0;
-      for (int k = 0; k < length; k++) {
-        int column = block.columnAt(r, k);
-        for (; s < shifted.length && shifted[s] < column; s++) {
-          indices[next] = shifted[s];
-          values[next++] = -subtrahends[shifted[s]] * factors[shifted[s]];
-        }
-        if (s < shifted.length && shifted[s] == column) {
-          s++;
-        }
-        indices[next] = column;
-        values[next++] = (block.valueAt(r, k) - subtrahends[column]) * factors[column];
-      }
-      for (; s < shifted.length; s++) {
-        indices[next] = shifted[s];
-        values[next++] = -subtrahends[shifted[s]] * factors[shifted[s]];
-      }
-      rows.addSparse(block.label(r), indices, values, next);
-      rows.weigh(block.weight(r));
+    if (shifted.length == 0 || block.numRows() == 0) {
+      return block.scaleColumns(factors);
     }
-    return rows.build();
+    ExampleBlock wide =
+        block.numFeatures() < factors.length ? block.withLayout(factors.length, false) : block;
+    return wide.withRows(CenteredRows.of(wide.rows(), shifted, shifts, factors));
   }
 }

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * cancel. Not thread-safe while rows are added.
  */
 public final class FeatureStatistics implements FeatureMoments, Serializable {
+  private static final int ROUNDED_BITS = 20;
+
   private long numRows;
   private double weightSum;
   private double squaredWeightSum;
@@ -393,5 +395,19 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
     // Exactly none where every row stores the feature, so that a constant has deviation 0.
     double zeros = counts[feature] == numRows ? 0 : weightSum - stored;
     return squares[feature] + means[feature] * means[feature] * (zeros * stored / weightSum);
+  }
+
+  /**
+   * Rounds a statistic to about a millionth of {@code size}, so that the order in which Spark
+   * merged it does not show in results.
+   */
+  public static double rounded(double size, double value) {
+    if (size == 0) {
+      return value;
+    }
+    // A large mean has fewer reliable digits than a small deviation would ask for.
+    int exponent =
+        Math.max(Math.getExponent(size), Math.getExponent(value) - ROUNDED_BITS) - ROUNDED_BITS;
+    return Math.scalb(Math.rint(Math.scalb(value, -exponent)), exponent);
   }
 }

@@ -36,7 +36,7 @@ public record LabelRule(LabelKind kind, Map<Double, Double> map) implements Seri
   }
 
   /** The label, or NaN when it is not allowed. */
-  double apply(double raw) {
+  private double apply(double raw) {
     if (!map.isEmpty()) {
       return map.getOrDefault(raw + 0.0, Double.NaN);
     }
@@ -49,7 +49,7 @@ public record LabelRule(LabelKind kind, Map<Double, Double> map) implements Seri
   }
 
   /** What to say when {@link #apply} refuses. */
-  String expected() {
+  private String expected() {
     if (!map.isEmpty()) {
       return "expected one of the labels "
           + map.keySet().stream().sorted().map(LabelRule::show).toList();
@@ -64,5 +64,45 @@ public record LabelRule(LabelKind kind, Map<Double, Double> map) implements Seri
 
   private static String show(double label) {
     return label == Math.rint(label) ? Long.toString((long) label) : Double.toString(label);
+  }
+
+  /**
+   * Applies a rule to the labels of one file and remembers whether the file calls the negative
+   * class 0 or −1; one that does both is refused. Not thread-safe.
+   */
+  public static final class Reader {
+    /** What is said of a file that has both. */
+    public static final String MIXED = "expected labels 0 and 1 only or -1 and +1 only in one file";
+
+    private final LabelRule rule;
+    private final boolean mixingMatters;
+    private double negative = Double.NaN;
+
+    public Reader(LabelRule rule) {
+      this.rule = rule;
+      this.mixingMatters = rule.kind() == LabelKind.BINARY && rule.map().isEmpty();
+    }
+
+    /** The label, or NaN when it is refused; {@link #expected} then says why. */
+    public double read(double raw) {
+      if (mixingMatters && (raw == 0 || raw == -1)) {
+        if (Double.isNaN(negative)) {
+          negative = raw;
+        } else if (raw != negative) {
+          return Double.NaN;
+        }
+      }
+      return rule.apply(raw);
+    }
+
+    /** What to say when a label is refused. */
+    public String expected(double refused) {
+      return mixingMatters && (refused == 0 || refused == -1) ? MIXED : rule.expected();
+    }
+
+    /** The first label 0 or −1 of a binary problem, as the file has it; NaN before there is one. */
+    public double negative() {
+      return negative;
+    }
   }
 }

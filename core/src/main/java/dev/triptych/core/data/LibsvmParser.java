@@ -1,6 +1,7 @@
 package dev.triptych.core.data;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.Setting;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ public final class LibsvmParser {
 
   private static final byte[] QUERY_ID = "qid:".getBytes(StandardCharsets.US_ASCII);
 
-  private final LabelReader labels;
+  private final LabelRule.Reader labels;
   private final int maxIndex;
   private final boolean ignoreAbove;
   private final int indexBase;
@@ -36,7 +37,7 @@ public final class LibsvmParser {
   public LibsvmParser(
       LabelRule rule, @Nullable Integer numFeatures, boolean ignoreAbove, int indexBase) {
     this.indexBase = indexBase;
-    this.labels = new LabelReader(rule);
+    this.labels = new LabelRule.Reader(rule);
     this.maxIndex = numFeatures == null ? MAX_INDEX : numFeatures;
     this.ignoreAbove = ignoreAbove;
   }
@@ -47,7 +48,7 @@ public final class LibsvmParser {
   }
 
   /** The labels read so far. */
-  public LabelReader labels() {
+  public LabelRule.Reader labels() {
     return labels;
   }
 
@@ -101,7 +102,8 @@ public final class LibsvmParser {
       if (feature < 0) {
         throw refuse(
             field,
-            "expected an index of at least 1 (train with --index-base 0 if the data is zero-based)",
+            "expected an index of at least 1 (train with %s 0 if the data is zero-based)"
+                .formatted(Setting.INDEX_BASE),
             text,
             p,
             end);

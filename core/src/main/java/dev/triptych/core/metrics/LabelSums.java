@@ -120,8 +120,8 @@ public final class LabelSums implements Serializable {
   /** Returns the metrics of the best constant prediction for these labels. */
   public Map<Metric, Double> constantMetrics() {
     return hasClasses()
-        ? ConstantMetrics.ofClasses(classWeights)
-        : ConstantMetrics.ofNumbers(
+        ? Scorecard.constantOfClasses(classWeights)
+        : Scorecard.constantOfNumbers(
             moments.mean(0), moments.variance(0), countsTimesLogs / weight());
   }
 

@@ -1,5 +1,6 @@
 package dev.triptych.core.metrics;
 
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -69,5 +70,34 @@ public record Scorecard(Map<Metric, Double> model, Map<Metric, Double> constant)
     return value == 0
         ? "0"
         : String.format(Locale.ROOT, value < 1e4 || value > 1e12 ? "%.4g" : "%.0f", value);
+  }
+
+  /** Returns the metrics of the best constant, given the rows or the total weight of each class. */
+  public static Map<Metric, Double> constantOfClasses(double[] classWeights) {
+    double total = Arrays.stream(classWeights).sum();
+    double[] shares = Arrays.stream(classWeights).filter(w -> w > 0).map(w -> w / total).toArray();
+    return Map.of(
+        Metric.ACCURACY,
+        Arrays.stream(shares).max().orElse(Double.NaN),
+        Metric.LOG_LOSS,
+        0 - Arrays.stream(shares).map(share -> share * Math.log(share)).sum(),
+        Metric.AUC,
+        0.5);
+  }
+
+  /**
+   * Returns the metrics of the best constant, given the moments of numeric labels.
+   *
+   * @param meanCountTimesLog the mean of y log y, for the deviance of counts
+   */
+  public static Map<Metric, Double> constantOfNumbers(
+      double mean, double variance, double meanCountTimesLog) {
+    return Map.of(
+        Metric.RMSE,
+        Math.sqrt(variance),
+        Metric.R2,
+        0.0,
+        Metric.DEVIANCE,
+        2 * (meanCountTimesLog - (mean > 0 ? mean * Math.log(mean) : 0)));
   }
 }

@@ -21,7 +21,7 @@ class RowPartsTest {
             RatingRows.of(0, 100, 900, ratings.subList(600, 900)));
     List<CompactBlock> parts = new ArrayList<>();
 
-    RowParts.of(block, RowParts.MAX_WEIGHTS / 41).forEachRemaining(parts::add);
+    CompactBlock.parts(block, CompactBlock.MAX_PART_WEIGHTS / 41).forEachRemaining(parts::add);
 
     assertThat(parts)
         .hasSize(20)

@@ -119,7 +119,7 @@ class MetricsTest {
 
   @Test
   void aScorecardWarnsByItsMostSensitiveMetric() {
-    Map<Metric, Double> constant = ConstantMetrics.ofClasses(new double[] {99, 1});
+    Map<Metric, Double> constant = Scorecard.constantOfClasses(new double[] {99, 1});
     Scorecard rare = Scorecard.of(Map.of("logLoss", 0.04, "accuracy", 0.99), constant);
     Scorecard overconfident = Scorecard.of(Map.of("logLoss", 0.07, "areaUnderROC", 0.6), constant);
 

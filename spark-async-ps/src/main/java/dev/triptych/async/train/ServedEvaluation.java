@@ -5,7 +5,6 @@ import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.RowParts;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -92,7 +91,7 @@ final class ServedEvaluation {
               objective.isOfScaledFeatures()
                   ? objective.value(losses[i], data.numRows(), driver.weights(s.version()))
                   : objective.valueAt(losses[i], data.numRows(), s.squaredNorm(), s.absoluteNorm()),
-              test == null ? null : (Double) metric.value(metrics[i], numTestRows),
+              test == null ? null : (Double) metric.ofMean(metrics[i] / (double) numTestRows),
               null,
               s.staleness(),
               List.of()));
@@ -146,7 +145,7 @@ final class ServedEvaluation {
       Model model = loss.model();
       ExampleBlock rows = metric == null ? loss.tracedRows(block.rows()) : block.rows();
       double scale = (double) block.rows().numRows() / Math.max(1, rows.numRows());
-      for (Iterator<CompactBlock> parts = RowParts.of(rows, model.parametersPerFeature());
+      for (Iterator<CompactBlock> parts = CompactBlock.parts(rows, model.parametersPerFeature());
           parts.hasNext(); ) {
         CompactBlock part = parts.next();
         Model ofPart = model.withNumFeatures(part.features().length);
@@ -181,7 +180,8 @@ final class ServedEvaluation {
         while (blocks.hasNext()) {
           CompactBlock block = blocks.next();
           ExampleBlock rows = block.rows();
-          if ((long) rows.numFeatures() * model.parametersPerFeature() > RowParts.MAX_WEIGHTS) {
+          if ((long) rows.numFeatures() * model.parametersPerFeature()
+              > CompactBlock.MAX_PART_WEIGHTS) {
             addInParts(block, client, sums);
             continue;
           }

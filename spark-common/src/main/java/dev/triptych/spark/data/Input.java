@@ -47,15 +47,15 @@ public record Input(String name, JavaRDD<InputBlock> blocks, String labelField, 
 
   /** Blocks that were made, not read. */
   public static Input of(JavaRDD<ExampleBlock> blocks) {
-    return of(blocks, RowIdentity.CONTENT);
+    return of(blocks, RowChecksum.Identity.CONTENT);
   }
 
   /** The same for rows that may change when they are recomputed, but keep a hash in their label. */
   public static Input identifiedByLabels(JavaRDD<ExampleBlock> blocks) {
-    return of(blocks, RowIdentity.LABEL);
+    return of(blocks, RowChecksum.Identity.LABEL);
   }
 
-  private static Input of(JavaRDD<ExampleBlock> blocks, RowIdentity identity) {
+  private static Input of(JavaRDD<ExampleBlock> blocks, RowChecksum.Identity identity) {
     return new Input("data", blocks.map(rows -> InputBlock.of(rows, identity)), "label", false);
   }
 

@@ -28,7 +28,7 @@ final class InputBlock implements Serializable {
   }
 
   /** Rows that were never in a file. */
-  static InputBlock of(ExampleBlock rows, RowIdentity identity) {
+  static InputBlock of(ExampleBlock rows, RowChecksum.Identity identity) {
     Summary summary = new Summary("", 0);
     summary.identity = identity;
     return new InputBlock(rows.compressed(), summary);
@@ -45,7 +45,7 @@ final class InputBlock implements Serializable {
     /** Lines, or rows of a table, that were read; some hold no example. */
     long numRecords;
 
-    RowIdentity identity = RowIdentity.CONTENT;
+    RowChecksum.Identity identity = RowChecksum.Identity.CONTENT;
 
     long numRows;
     long numEntries;

@@ -3,7 +3,7 @@ package dev.triptych.spark.data;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.LabelReader;
+import dev.triptych.core.data.LabelRule;
 import dev.triptych.spark.read.ReadFailure;
 import java.io.Serializable;
 import java.util.Iterator;
@@ -36,7 +36,7 @@ final class InputBlocks implements Iterator<InputBlock> {
     /** Largest feature number so far, stored or zero. */
     int numFeatures();
 
-    LabelReader labels();
+    LabelRule.Reader labels();
 
     /** Chooses the layout of a complete block. */
     default ExampleBlock finish(ExampleBlock block) {

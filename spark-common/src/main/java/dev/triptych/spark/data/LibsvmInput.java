@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.LabelReader;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.data.LibsvmParser;
 import dev.triptych.core.loss.Loss.LabelKind;
@@ -125,7 +124,7 @@ final class LibsvmInput {
     }
 
     @Override
-    public LabelReader labels() {
+    public LabelRule.Reader labels() {
       return parser.labels();
     }
   }

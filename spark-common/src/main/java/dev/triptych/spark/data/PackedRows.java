@@ -14,6 +14,8 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.rdd.DeterministicLevel;
 import org.apache.spark.rdd.RDD;
+import org.apache.spark.sql.Dataset;
+import org.apache.spark.sql.Row;
 import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
@@ -76,6 +78,22 @@ public final class PackedRows implements AutoCloseable {
         "data", blocks, () -> InputIndex.scan(blocks, false, summary), summary, aggregationDepth);
   }
 
+  /**
+   * Reads, caches and {@linkplain #summary summarizes} a table of labels, weights and vectors in
+   * one Spark job. Rows of weight 0 are left out. A fourth column of finite numbers becomes a last
+   * feature.
+   *
+   * @param largestClass infinite if the labels are numbers
+   */
+  public static PackedRows ofVectors(
+      Dataset<Row> table, double largestClass, int aggregationDepth) {
+    JavaRDD<InputBlock> blocks = VectorRows.blocks(table, largestClass);
+    return read(
+        blocks,
+        RowSummary.ofInput(Double.isFinite(largestClass), blocks.getNumPartitions()),
+        aggregationDepth);
+  }
+
   /** Returns the same rows for one of several fits, which leaves the cache in place. */
   public PackedRows borrowed() {
     return new PackedRows(this);
@@ -95,7 +113,7 @@ public final class PackedRows implements AutoCloseable {
     return index.ordered().stream().anyMatch(split -> split.error != null);
   }
 
-  /** Returns what {@link VectorRows#read} has seen. */
+  /** Returns what {@link #ofVectors} has seen. */
   public RowSummary summary() {
     return Objects.requireNonNull(summary);
   }

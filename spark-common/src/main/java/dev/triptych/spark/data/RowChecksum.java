@@ -2,6 +2,7 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.data.IndexPermutation;
 import java.io.Serializable;
 import java.util.Iterator;
 import java.util.List;
@@ -23,7 +24,7 @@ final class RowChecksum implements Serializable {
   private long sum;
   private long sumByPosition;
 
-  static RowChecksum of(ExampleBlock block, RowIdentity identity) {
+  static RowChecksum of(ExampleBlock block, RowChecksum.Identity identity) {
     RowChecksum checksum = new RowChecksum();
     for (int r = 0; r < block.numRows(); r++) {
       long hash = identity.hash(block, r);
@@ -71,6 +72,26 @@ final class RowChecksum implements Serializable {
     if (!condition) {
       throw new InvalidInputException(
           "the training data changed when Spark recomputed a partition; expected the same rows on every read. Write a nondeterministic query to files or checkpoint it first");
+    }
+  }
+
+  /** By what a row is recognized when Spark recomputes its partition. */
+  enum Identity {
+    CONTENT,
+
+    /** The label is a hash of whatever stays the same. */
+    LABEL;
+
+    private static final long LOW_BITS = (1 << 24) - 1;
+
+    long hash(ExampleBlock block, int row) {
+      return this == CONTENT ? block.rowHash(row) : IndexPermutation.mix((long) block.label(row));
+    }
+
+    /** Orders rows by their hash, and those with the same one by their content. */
+    long sortKey(ExampleBlock block, int row) {
+      long content = block.rowHash(row);
+      return this == CONTENT ? content : (hash(block, row) & ~LOW_BITS) | (content & LOW_BITS);
     }
   }
 }

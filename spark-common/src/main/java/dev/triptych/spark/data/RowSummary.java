@@ -127,7 +127,7 @@ public final class RowSummary implements Serializable {
       numFeatures = other.numFeatures;
       features = other.features;
     } else if (other.numRows > 0) {
-      VectorRows.requireSize(numFeatures, other.numFeatures);
+      requireSize(numFeatures, other.numFeatures);
       features = features == null || other.features == null ? null : features.merge(other.features);
     }
     numRows += other.numRows;
@@ -168,5 +168,14 @@ public final class RowSummary implements Serializable {
   /** Returns the weight of each class up to the largest that occurs; not a copy. */
   public double[] classWeights() {
     return classWeights;
+  }
+
+  /** Rejects vectors of different sizes with MLlib's message. */
+  public static void requireSize(int expected, int size) {
+    if (size != expected) {
+      throw new IllegalArgumentException(
+          "requirement failed: Dimensions mismatch when adding new sample. Expecting %d but got %d."
+              .formatted(expected, size));
+    }
   }
 }

@@ -66,7 +66,7 @@ public record Scale(Kind kind, double factor) {
         FeatureScaling scaling = FeatureScaling.minMax(features);
         yield new Fitted(
             scaling,
-            IntStream.of(scaling.shiftedFeatures())
+            IntStream.of(scaling.shifted())
                 .mapToLong(j -> features.numRows() - features.count(j))
                 .sum());
       }

@@ -2,7 +2,6 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
-import dev.triptych.core.data.LabelReader;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.data.LibsvmParser;
 import java.util.Arrays;
@@ -24,7 +23,7 @@ final class TableRows implements InputBlocks.RecordParser {
   private static final int WEIGHT = 1;
 
   private final StructField[] fields;
-  private final LabelReader labels;
+  private final LabelRule.Reader labels;
   private int numFeatures;
   private int numEntries;
   private int[] indices = new int[16];
@@ -32,7 +31,7 @@ final class TableRows implements InputBlocks.RecordParser {
 
   private TableRows(StructField[] fields, LabelRule rule) {
     this.fields = fields;
-    this.labels = new LabelReader(rule);
+    this.labels = new LabelRule.Reader(rule);
   }
 
   /** Reads a table with such columns. */
@@ -104,7 +103,7 @@ final class TableRows implements InputBlocks.RecordParser {
   }
 
   @Override
-  public LabelReader labels() {
+  public LabelRule.Reader labels() {
     return labels;
   }
 }

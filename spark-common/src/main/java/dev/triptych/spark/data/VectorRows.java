@@ -3,7 +3,6 @@ package dev.triptych.spark.data;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.LabelReader;
 import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.InternalRows;
@@ -16,12 +15,12 @@ import org.apache.spark.sql.catalyst.util.ArrayData;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the rows of an estimator: label, weight and feature vector, with MLlib's rules. */
-public final class VectorRows implements InputBlocks.RecordParser {
+final class VectorRows implements InputBlocks.RecordParser {
   private static final BigInteger SMALL_TABLE_BYTES = BigInteger.valueOf(16L << 20);
   private static final int LOCAL_TASKS_PER_CORE = 4;
 
   private final double largestClass;
-  private final LabelReader labels = new LabelReader(LabelRule.of(LabelKind.REAL));
+  private final LabelRule.Reader labels = new LabelRule.Reader(LabelRule.of(LabelKind.REAL));
   private int numFeatures = -1;
   private int[] indices = {};
   private double[] values = {};
@@ -30,22 +29,10 @@ public final class VectorRows implements InputBlocks.RecordParser {
     this.largestClass = largestClass;
   }
 
-  /**
-   * Reads, caches and {@linkplain PackedRows#summary summarizes} a table of these three columns in
-   * one Spark job. Rows of weight 0 are left out. A fourth column of finite numbers becomes a last
-   * feature.
-   *
-   * @param largestClass infinite if the labels are numbers
-   */
-  public static PackedRows read(Dataset<Row> table, double largestClass, int aggregationDepth) {
-    JavaRDD<InputBlock> blocks =
-        withoutTinyTasks(table, InternalRows.withVectorViews(table))
-            .mapPartitions(
-                rows -> new InputBlocks(rows, () -> new VectorRows(largestClass), false));
-    return PackedRows.read(
-        blocks,
-        RowSummary.ofInput(Double.isFinite(largestClass), blocks.getNumPartitions()),
-        aggregationDepth);
+  /** Packs a table of these three columns and an optional offset; runs no job. */
+  static JavaRDD<InputBlock> blocks(Dataset<Row> table, double largestClass) {
+    return withoutTinyTasks(table, InternalRows.withVectorViews(table))
+        .mapPartitions(rows -> new InputBlocks(rows, () -> new VectorRows(largestClass), false));
   }
 
   /**
@@ -95,7 +82,7 @@ public final class VectorRows implements InputBlocks.RecordParser {
       return;
     }
     if (numFeatures >= 0) {
-      requireSize(numFeatures, size);
+      RowSummary.requireSize(numFeatures, size);
     }
     numFeatures = size;
     rows.widen(size);
@@ -152,22 +139,13 @@ public final class VectorRows implements InputBlocks.RecordParser {
     }
   }
 
-  /** Rejects vectors of different sizes with MLlib's message. */
-  public static void requireSize(int expected, int size) {
-    if (size != expected) {
-      throw new IllegalArgumentException(
-          "requirement failed: Dimensions mismatch when adding new sample. Expecting %d but got %d."
-              .formatted(expected, size));
-    }
-  }
-
   @Override
   public int numFeatures() {
     return Math.max(0, numFeatures);
   }
 
   @Override
-  public LabelReader labels() {
+  public LabelRule.Reader labels() {
     return labels;
   }
 }

@@ -2,9 +2,15 @@ package dev.triptych.spark.evaluate;
 
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.loss.PoissonLoss;
+import dev.triptych.core.metrics.LabelSums;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.cluster.Collect;
@@ -15,22 +21,32 @@ import dev.triptych.spark.rdd.Shared;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.ListUtils;
+import org.apache.commons.lang3.StringUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
+import org.apache.spark.mllib.evaluation.BinaryClassificationMetrics;
 import org.jspecify.annotations.Nullable;
+import scala.Tuple2;
 
 /**
- * Evaluates F(w) and the test metric for many snapshots in one pass over the data each, off the
- * training clock.
+ * Evaluates F(w) and the test metrics of weights, off the training clock. One pass over the rows
+ * serves many weight vectors. It uses no SQL, whose first query alone would take seconds.
  */
 public final class SnapshotEvaluator {
-
   private static final long MAX_WEIGHTS_PER_PASS = 1 << 22;
+
+  /** The points of the ROC curve, as in MLlib's evaluator. */
+  private static final int ROC_POINTS = 1000;
 
   private SnapshotEvaluator() {}
 
@@ -39,38 +55,110 @@ public final class SnapshotEvaluator {
       Objective objective, TrainingData data, List<double[]> weights) {
     Objective loss = objective.lossOf(objective.model());
     double[] sums = sumOverBlocks(data.blocksByCore(), weights, loss::tracedLossSum);
-    long numRows = data.numRows();
-    double[] values = new double[weights.size()];
-    for (int i = 0; i < values.length; i++) {
-      values[i] = objective.value(sums[i], numRows, weights.get(i));
-    }
-    return values;
-  }
-
-  /** The metric of each weight vector on the given examples, in order. */
-  public static double[] metrics(
-      TestMetric metric, Model model, JavaRDD<ExampleBlock> blocks, List<double[]> weights) {
-    // A last, empty vector counts the rows in the same job.
-    List<double[]> counted = Stream.concat(weights.stream(), Stream.of(new double[0])).toList();
-    double[] sums =
-        sumOverBlocks(
-            blocks,
-            counted,
-            (block, w) -> w.length == 0 ? block.numRows() : metric.sum(model, block, w));
-    double numRows = sums[weights.size()];
-    double[] values = new double[weights.size()];
-    for (int i = 0; i < values.length; i++) {
-      values[i] = metric.value(sums[i], numRows);
-    }
-    return values;
+    Arrays.setAll(sums, i -> objective.value(sums[i], data.numRows(), weights.get(i)));
+    return sums;
   }
 
   /** The metric of each weight vector on the test set; empty if there is none, or no vector. */
   public static double[] testMetrics(Model model, TrainingData data, List<double[]> weights) {
     JavaRDD<ExampleBlock> test = data.test();
+    TestMetric metric = TestMetric.of(model.labelKind());
     return test == null || weights.isEmpty()
         ? new double[0]
-        : metrics(TestMetric.of(model.labelKind()), model, test, weights);
+        : Arrays.stream(means(test, weights, (block, w) -> metric.sum(model, block, w)))
+            .map(metric::ofMean)
+            .toArray();
+  }
+
+  /**
+   * Returns the log loss or deviance, and the AUC, where they apply, as MLlib's evaluators would.
+   */
+  public static Map<Metric, Double> furtherMetrics(
+      Model model, JavaRDD<ExampleBlock> test, double[] weights) {
+    ModelFamily family = ModelFamily.of(model);
+    Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
+    if (family.scoreLoss() instanceof LogisticLoss || family.has(ModelFamily.Trait.CROSS_ENTROPY)) {
+      metrics.put(
+          Metric.LOG_LOSS,
+          mean(test, weights, (block, w) -> model.lossSum(block.withWeights(null), w)));
+    } else if (family.scoreLoss() instanceof PoissonLoss) {
+      // The weights of test counts are exposures.
+      metrics.put(Metric.DEVIANCE, 2 * mean(test, weights, model::lossSum));
+    }
+    if (model.labelKind() == LabelKind.BINARY) {
+      Broadcast<double[]> shared = Broadcasts.of(test.context(), weights);
+      JavaRDD<Tuple2<Object, Object>> scored =
+          test.flatMap(block -> scores(model, block, shared.value()));
+      metrics.put(Metric.AUC, Broadcasts.destroyAfter(shared, () -> areaUnderRoc(scored)));
+    }
+    return metrics;
+  }
+
+  /** Returns the score and the label, 0 or 1, of each row. */
+  private static Iterator<Tuple2<Object, Object>> scores(
+      Model model, ExampleBlock block, double[] weights) {
+    return IntStream.range(0, block.numRows())
+        .mapToObj(
+            r ->
+                new Tuple2<Object, Object>(
+                    model.score(block, r, weights), block.label(r) > 0 ? 1.0 : 0.0))
+        .iterator();
+  }
+
+  /** Its sort is a shuffle, and Spark names an unreachable host only deep in its message. */
+  private static double areaUnderRoc(JavaRDD<Tuple2<Object, Object>> scored) {
+    BinaryClassificationMetrics curve = new BinaryClassificationMetrics(scored.rdd(), ROC_POINTS);
+    try {
+      double area = curve.areaUnderROC();
+      curve.unpersist();
+      return area;
+    } catch (Exception e) { // Scala throws checked exceptions without declaring them.
+      String cause = StringUtils.substringAfterLast(String.valueOf(e.getMessage()), "Caused by: ");
+      if (cause.isEmpty() || !String.valueOf(e.getMessage()).contains("FetchFailedException")) {
+        throw e;
+      }
+      throw new IllegalStateException(
+          "the executors could not exchange the scores of the test rows: "
+              + cause.lines().findFirst().orElse(""),
+          e);
+    }
+  }
+
+  /** Returns the RMSE of scores that are limited to a range. */
+  public static double rmseWithin(
+      double min, double max, Model model, JavaRDD<ExampleBlock> test, double[] weights) {
+    BlockSum squares =
+        (block, w) ->
+            IntStream.range(0, block.numRows())
+                .mapToDouble(
+                    r -> Math.max(min, Math.min(max, model.score(block, r, w))) - block.label(r))
+                .map(error -> error * error)
+                .sum();
+    return Math.sqrt(mean(test, weights, squares));
+  }
+
+  /** Returns the test metrics of the best constant; a Spark job. */
+  public static Map<Metric, Double> constantMetrics(JavaRDD<ExampleBlock> test, LabelKind kind) {
+    return ValidationRows.labels(test.map(block -> block.withWeights(null)), kind)
+        .constantMetrics();
+  }
+
+  /**
+   * The same for a constant rate, on rows whose labels are rates and whose weights are exposures.
+   */
+  public static Map<Metric, Double> constantRateMetrics(JavaRDD<ExampleBlock> test) {
+    LabelSums rates = ValidationRows.labels(test, LabelKind.COUNT);
+    double meanExposure = rates.weight() / (double) (rates.numRows(0) + rates.numRows(1));
+    BlockSum squares =
+        (block, rate) ->
+            IntStream.range(0, block.numRows())
+                .mapToDouble(r -> Math.pow(block.weight(r) * (block.label(r) - rate[0]), 2))
+                .sum();
+    return Map.of(
+        Metric.RMSE,
+        Math.sqrt(mean(test, new double[] {Math.exp(rates.constantScore(0))}, squares)),
+        Metric.DEVIANCE,
+        meanExposure * Objects.requireNonNull(rates.constantMetrics().get(Metric.DEVIANCE)));
   }
 
   /** Returns the test metric of a model that may be too large for a dense vector, or null. */
@@ -90,7 +178,7 @@ public final class SnapshotEvaluator {
               return new double[] {metric.sum(compact, rows.rows(), used), block.numRows()};
             });
     double[] sums = total(parts, 2);
-    return metric.value(sums[0], sums[1]);
+    return metric.ofMean(sums[0] / sums[1]);
   }
 
   /**
@@ -109,10 +197,9 @@ public final class SnapshotEvaluator {
     List<TracePoint> trace = new ArrayList<>();
     for (int i = 0; i < snapshots.size(); i++) {
       Snapshot s = snapshots.get(i);
-      List<Double> nodes = new ArrayList<>();
-      for (int node = 0; node < s.nodeWeights().size(); node++) {
-        nodes.add(all[nextNode++]);
-      }
+      List<Double> nodes =
+          Arrays.stream(all, nextNode, nextNode + s.nodeWeights().size()).boxed().toList();
+      nextNode += nodes.size();
       trace.add(
           new TracePoint(
               s.progress(),
@@ -123,6 +210,21 @@ public final class SnapshotEvaluator {
               nodes));
     }
     return trace;
+  }
+
+  private static double mean(JavaRDD<ExampleBlock> blocks, double[] weights, BlockSum blockSum) {
+    return means(blocks, List.of(weights), blockSum)[0];
+  }
+
+  /** Returns a sum over the rows divided by their number, for each weight vector. */
+  private static double[] means(
+      JavaRDD<ExampleBlock> blocks, List<double[]> weights, BlockSum blockSum) {
+    // A last, empty vector counts the rows in the same job.
+    List<double[]> counted = ListUtils.union(weights, List.of(new double[0]));
+    double[] sums =
+        sumOverBlocks(
+            blocks, counted, (block, w) -> w.length == 0 ? block.numRows() : blockSum.of(block, w));
+    return Arrays.stream(sums, 0, weights.size()).map(sum -> sum / sums[weights.size()]).toArray();
   }
 
   private static double[] sumOverBlocks(

@@ -54,9 +54,8 @@ public enum TestMetric {
     return sum;
   }
 
-  /** The metric from the sum over all rows. */
-  public double value(double sum, double numRows) {
-    double mean = sum / numRows;
+  /** Returns the metric, given the {@link #sum} over all rows divided by their number. */
+  public double ofMean(double mean) {
     return fieldName.equals("rmse") ? Math.sqrt(mean) : mean;
   }
 }

@@ -2,7 +2,6 @@ package dev.triptych.spark.evaluate;
 
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.RowParts;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.metrics.Metric;
@@ -116,7 +115,8 @@ public final class ValidationRows {
         model,
         cached.context().isLocal() ? local : null,
         (sums, block) -> {
-          for (Iterator<CompactBlock> parts = RowParts.of(block, model.parametersPerFeature());
+          for (Iterator<CompactBlock> parts =
+                  CompactBlock.parts(block, model.parametersPerFeature());
               parts.hasNext(); ) {
             CompactBlock rows = parts.next();
             add(

@@ -25,8 +25,11 @@ class RowNumbersTest {
     for (int[] order : new int[][] {{0, 4, 4, 8, 4, 12}, {12, 4, 8, 4, 0, 4}}) {
       ExampleBlock block = rows(0, 13).pick(order);
       InputBlock.Summary summary =
-          new PartitionScan(
-                  List.of(InputBlock.of(block, RowIdentity.CONTENT)).iterator(), true, false, null)
+          new InputIndex.PartitionScan(
+                  List.of(InputBlock.of(block, RowChecksum.Identity.CONTENT)).iterator(),
+                  true,
+                  false,
+                  null)
               .splits.get(0);
       RowNumbers numbers = RowNumbers.inHashOrder(summary, List.of(block).iterator());
       numberings.add(

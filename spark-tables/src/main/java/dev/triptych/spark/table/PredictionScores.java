@@ -1,10 +1,7 @@
 package dev.triptych.spark.table;
 
-import dev.triptych.core.metrics.ConstantMetrics;
-import dev.triptych.core.metrics.ExposureSums;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
-import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -25,47 +22,59 @@ final class PredictionScores {
 
   static Scorecard ofNumbers(
       Dataset<Row> rows, Column label, Column prediction, boolean areCounts) {
-    Column rate = functions.greatest(prediction, functions.lit(Double.MIN_NORMAL));
-    Row means =
-        rows.select(
-                functions.avg(label),
-                functions.var_pop(label),
-                functions.avg(functions.pow(prediction.minus(label), 2)),
-                functions.avg(
-                    functions
-                        .when(label.gt(0), label.multiply(functions.log(label)))
-                        .otherwise(0.0)),
-                functions.avg(rate.minus(label).minus(label.multiply(functions.log(rate)))),
-                functions.min(label))
-            .first();
-    double variance = means.getDouble(1);
-    Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
-    metrics.put(Metric.RMSE, Math.sqrt(means.getDouble(2)));
-    if (areCounts && means.getDouble(5) >= 0) {
-      metrics.put(Metric.DEVIANCE, 2 * (means.getDouble(3) + means.getDouble(4)));
-    } else if (variance > 0) {
-      metrics.put(Metric.R2, 1 - means.getDouble(2) / variance);
-    }
-    // A constant is trivially perfect for a single label.
-    return new Scorecard(
-        metrics,
-        variance > 0
-            ? ConstantMetrics.ofNumbers(means.getDouble(0), variance, means.getDouble(3))
-            : Map.of());
+    return ofNumbers(rows, label, prediction, functions.lit(1.0), areCounts);
   }
 
   /** Scores counts beside a constant rate. */
   static Scorecard ofExposures(
       Dataset<Row> rows, Column label, Column prediction, Column exposure) {
-    ExposureSums sums =
-        InternalRows.external(rows.select(label, exposure))
-            .aggregate(
-                new ExposureSums(),
-                (total, row) -> total.add(row.getDouble(0), row.getDouble(1)),
-                ExposureSums::merge);
-    return sums.isEmpty()
-        ? new Scorecard(Map.of(), Map.of())
-        : new Scorecard(ofNumbers(rows, label, prediction, true).model(), sums.constantMetrics());
+    return ofNumbers(rows, label, prediction, exposure, true);
+  }
+
+  private static Scorecard ofNumbers(
+      Dataset<Row> rows, Column label, Column prediction, Column exposure, boolean areCounts) {
+    Column mean = functions.greatest(prediction, functions.lit(Double.MIN_NORMAL));
+    Column rate = functions.avg(label).divide(functions.avg(exposure));
+    Row row =
+        rows.select(
+                functions.avg(label),
+                // The mean square of label − rate · exposure, whose mean is 0.
+                functions
+                    .var_pop(label)
+                    .minus(rate.multiply(2).multiply(functions.covar_pop(label, exposure)))
+                    .plus(rate.multiply(rate).multiply(functions.var_pop(exposure))),
+                functions.avg(functions.pow(prediction.minus(label), 2)),
+                meanTimesLog(label, label.divide(exposure))
+                    .plus(functions.avg(label).multiply(functions.log(functions.avg(exposure)))),
+                meanTimesLog(label, label)
+                    .plus(
+                        functions.avg(
+                            mean.minus(label).minus(label.multiply(functions.log(mean))))),
+                functions.min(label))
+            .first();
+    if (row.isNullAt(0)) {
+      return new Scorecard(Map.of(), Map.of());
+    }
+    double variance = row.getDouble(1);
+    Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
+    metrics.put(Metric.RMSE, Math.sqrt(row.getDouble(2)));
+    if (areCounts && row.getDouble(5) >= 0) {
+      metrics.put(Metric.DEVIANCE, 2 * row.getDouble(4));
+    } else if (variance > 0) {
+      metrics.put(Metric.R2, 1 - row.getDouble(2) / variance);
+    }
+    // A constant is trivially perfect for a single label.
+    return new Scorecard(
+        metrics,
+        variance > 0
+            ? Scorecard.constantOfNumbers(row.getDouble(0), variance, row.getDouble(3))
+            : Map.of());
+  }
+
+  /** Returns the mean of y log x, in which labels up to 0 count as 0. */
+  private static Column meanTimesLog(Column label, Column x) {
+    return functions.avg(
+        functions.when(label.gt(0), label.multiply(functions.log(x))).otherwise(0.0));
   }
 
   /**
@@ -112,6 +121,7 @@ final class PredictionScores {
           new BinaryClassificationEvaluator()
               .evaluate(rows.select(label.as("label"), confidence.as("rawPrediction"))));
     }
-    return new Scorecard(metrics, counts.length > 1 ? ConstantMetrics.ofClasses(counts) : Map.of());
+    return new Scorecard(
+        metrics, counts.length > 1 ? Scorecard.constantOfClasses(counts) : Map.of());
   }
 }

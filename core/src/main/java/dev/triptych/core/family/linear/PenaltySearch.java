@@ -5,7 +5,6 @@ import static dev.triptych.core.plan.Choice.text;
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
-import dev.triptych.core.data.Rounding;
 import dev.triptych.core.loss.HuberLoss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.LinearModel;
@@ -200,7 +199,7 @@ public final class PenaltySearch {
         isCount
             ? labels.mean(0)
             : model.labelKind() == LabelKind.REAL ? labels.standardDeviation(0) : 1;
-    double unit = size > 0 ? Rounding.relativeTo(size, size) : 1;
+    double unit = size > 0 ? FeatureStatistics.rounded(size, size) : 1;
     Regularizer plain = Regularizer.elasticNet(strength, l1Share);
     // A squared loss grows with the unit as an L2 penalty does.
     return new Regularizer(plain.l2() * (isCount ? unit : 1), plain.l1() * unit);
@@ -224,7 +223,7 @@ public final class PenaltySearch {
         break;
       }
     }
-    return Rounding.relativeTo(scale, scale);
+    return FeatureStatistics.rounded(scale, scale);
   }
 
   private static double median(DoubleStream values) {
