@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Scorecard;
+import dev.triptych.experiment.ReaderOptions;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.read.InputNotes;

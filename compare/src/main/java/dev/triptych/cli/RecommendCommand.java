@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.experiment.ReaderOptions;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.model.TopLists;

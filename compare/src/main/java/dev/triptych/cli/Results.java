@@ -11,7 +11,6 @@ import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
-import dev.triptych.experiment.ProblemSpec;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.experiment.TimeBudget;
 import dev.triptych.ml.training.PlannedRun;
@@ -252,9 +251,9 @@ final class Results implements ResultSink {
     Verdict verdict = Verdict.of(file);
     if (experiment.compares()) {
       verdict.lines().forEach(console::println);
-      ProblemSpec spec = experiment.problem();
+
       if (problem.facts().testRows() != null
-          && (spec.test() != null || spec.holdoutShare() != null || problem.ranksItems())) {
+          && (experiment.problem().asksForTest() || problem.ranksItems())) {
         Map<Metric, Double> popular = problem.ranksItems() ? problem.constantMetrics() : Map.of();
         console.println();
         kept.forEach(

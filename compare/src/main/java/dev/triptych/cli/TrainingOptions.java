@@ -5,16 +5,14 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Deployment;
-import dev.triptych.core.loss.Losses;
-import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Arguments;
 import dev.triptych.experiment.ComparedEstimator;
 import dev.triptych.experiment.ComparisonKeys;
 import dev.triptych.experiment.Experiment;
-import dev.triptych.experiment.MllibTrainer;
 import dev.triptych.experiment.Mode;
+import dev.triptych.experiment.ProblemOptions;
 import dev.triptych.experiment.Scope;
 import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
@@ -98,6 +96,7 @@ final class TrainingOptions {
 
   // Of the checkpoint that is resumed.
   private Map<String, String> manifest = Map.of();
+  private boolean fitsDefaults;
   private @Nullable Settings checked;
 
   TrainingOptions(boolean compares) {
@@ -126,22 +125,16 @@ final class TrainingOptions {
                     given.isSet(Keys.OPTIMIZER) ? SyncSettings.Algorithm.SGD : null),
             spark.settings.conf());
     manifest = resumed.manifest();
-    problem.fitsDefaults = resumed.fitsDefaults();
+    fitsDefaults = resumed.fitsDefaults();
     if (given.get(Keys.WIRE) == ValueFormat.INT8
         && modes.containsAll(List.of(Mode.ASYNC, Mode.GOSSIP))) {
       Triptych.complain(
           spec.commandLine().getErr(),
           "warning: --wire int8 applies only to async; gossip uses float64");
     }
-    problem.check();
+    problem.check(modes);
     new OptionCheck(resumed.settings()).run();
     spark.check();
-    boolean l1 = problem.elasticNet > 0;
-    require(
-        !modes.contains(Mode.MLLIB) || MllibTrainer.canTrain(problem.problem, l1),
-        "--modes mllib: MLlib has no estimator for the problem %s%s",
-        problem.problem,
-        l1 ? " with an L1 penalty" : "");
     checked = resumed.settings();
     return checked;
   }
@@ -169,8 +162,9 @@ final class TrainingOptions {
             && !settings.usesCheckpoints();
     boolean hasDefaultData = repeats && !isSet("--data");
     // Layer sizes and --features refer to the smaller default, and other models are slow on it too.
-    boolean isLinear = Losses.byName(problem.problem).isPresent() && problem.features == null;
-    String data = hasDefaultData && isLinear ? COMPARISON_DATA : problem.data;
+
+    String data = hasDefaultData && problem.isPlainLinear() ? COMPARISON_DATA : problem.data();
+    problem.complete(data, Secrets.hidden(data, conf), fitsDefaults);
     if (repeats && !settings.isSet(ComparisonKeys.BUDGET)) {
       settings =
           settings.with(
@@ -182,13 +176,13 @@ final class TrainingOptions {
     Experiment experiment =
         new Experiment(
             settings.with(ComparisonKeys.STRAGGLERS, ComparisonKeys.stragglers(settings)),
-            problem.spec(data, settings.get(Keys.SEED), conf),
+            problem,
             simulated,
             new Arguments(text.command(), text.options(data), CommandText.scopes(spec)),
             estimator);
     experiment =
         experiment.with(experiment.settings().with(ComparisonKeys.LAYOUT, replicas(experiment)));
-    checkValidation(experiment);
+    problem.checkValidation(experiment);
     return experiment;
   }
 
@@ -254,25 +248,6 @@ final class TrainingOptions {
     return compares && experiment.settings().usesCheckpoints()
         ? "a comparison with checkpoints"
         : null;
-  }
-
-  private void checkValidation(Experiment experiment) {
-    QualityTarget target = experiment.target().quality();
-    require(
-        (problem.validation == null && target == null) || experiment.mayValidate(),
-        "%s: not supported with mllib, or in a comparison with --epochs or checkpoints; --test and --holdout measure held-out quality there",
-        target == null ? "--validation" : "--target " + target);
-    if (target != null) {
-      if (estimator == null) {
-        experiment.checkTarget(
-            experiment.problem().model().labelKind(), "--problem " + problem.problem);
-      }
-      Double share = experiment.problem().validationShare();
-      require(
-          share == null || share > 0,
-          "--target %s: needs validation rows; omit --validation 0",
-          target);
-    }
   }
 
   SparkOptions.Session openSpark() {

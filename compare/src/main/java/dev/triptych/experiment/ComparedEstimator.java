@@ -129,7 +129,7 @@ public final class ComparedEstimator {
     RawTable all = RawTable.of("DataFrame", table);
     RawTable sample =
         new RowLimit(
-                limit.maxValues() / ModelSpec.costPerValue(given().width()),
+                limit.maxValues() / ModelOptions.costPerValue(given().width()),
                 limit.maxScan(),
                 limit.seed())
             .apply(all, notes::sampled);

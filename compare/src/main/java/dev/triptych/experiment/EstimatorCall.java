@@ -15,6 +15,7 @@ import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.sync.SyncSettings;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -42,7 +43,7 @@ record EstimatorCall(
     if (experiment.estimator() != null) {
       return experiment.estimator().call(variant.mode(), params(), experiment);
     }
-    String start = objective(experiment.problem().model());
+    String start = objective(experiment.problem().model);
     if (start == null
         || variant.mode() == Mode.MLLIB
         || (variant.mode() == Mode.ASYNC && variant.transport() != Transport.SOCKET)
@@ -59,7 +60,7 @@ record EstimatorCall(
 
   private Map<String, Object> params() {
     Map<String, @Nullable Object> params = new LinkedHashMap<>();
-    params.put("weightCol", experiment.problem().columns().weight());
+    params.put("weightCol", experiment.problem().table.weight);
     params.put("mode", variant.mode().optionName());
     params.put("numReplicas", numReplicas());
     params.put("numWorkers", names(Keys.WORKERS) ? (Integer) problem.data().numWorkers() : null);
@@ -104,7 +105,7 @@ record EstimatorCall(
   private void addModeParams(Map<String, @Nullable Object> params, Settings settings) {
     if (variant.mode() == Mode.SYNC) {
       SyncSettings.Algorithm algorithm = settings.get(Keys.SYNC_ALGORITHM);
-      boolean isPlanned = !experiment.problem().model().isFlexible() || experiment.mayValidate();
+      boolean isPlanned = !experiment.problem().model.isFlexible() || experiment.mayValidate();
       params.put(
           "syncAlgorithm",
           algorithm == SyncSettings.Algorithm.LBFGS && isPlanned ? null : algorithm.optionName());
@@ -135,28 +136,29 @@ record EstimatorCall(
   }
 
   /** An ellipsis stands for the penalty where MLlib defines it differently. */
-  private @Nullable String objective(ModelSpec model) {
+  private @Nullable String objective(ModelOptions model) {
     boolean isScaled =
         problem.input().scaling() != null && "auto".equals(problem.facts().details().get("scale"));
     String linear =
         "%s, %sfitIntercept=%s%s"
             .formatted(
                 isScaled ? "..." : "regParam=" + Recipes.plain(problem.problem().lambda()),
-                model.elasticNet() == 0
+                model.elasticNet == 0
                     ? ""
-                    : "elasticNetParam=" + Recipes.plain(model.elasticNet()) + ", ",
+                    : "elasticNetParam=" + Recipes.plain(model.elasticNet) + ", ",
                 literal(problem.problem().intercept()),
                 isScaled ? "" : ", standardization=False");
-    return switch (model.name()) {
+    return switch (model.name) {
       case "logistic" -> "LogisticRegression(" + linear;
-      case ModelSpec.SOFTMAX -> "LogisticRegression(family=\"multinomial\", " + linear;
-      case "hinge" -> model.elasticNet() == 0 ? "LinearSVC(" + linear : null;
+      case ModelOptions.SOFTMAX -> "LogisticRegression(family=\"multinomial\", " + linear;
+      case "hinge" -> model.elasticNet == 0 ? "LinearSVC(" + linear : null;
       case "linear" -> "LinearRegression(..., solver=\"l-bfgs\"";
       case "poisson" -> "GeneralizedLinearRegression(..., family=\"poisson\"";
-      case ModelSpec.MACHINE -> "FMClassifier(..., factorSize=" + model.factors();
-      case ModelSpec.MACHINE_REGRESSION -> "FMRegressor(..., factorSize=" + model.factors();
-      case ModelSpec.RATINGS -> als(model.factors());
-      case ModelSpec.NETWORK -> "MultilayerPerceptronClassifier(..., layers=" + model.layers();
+      case ModelOptions.MACHINE -> "FMClassifier(..., factorSize=" + model.factors;
+      case ModelOptions.MACHINE_REGRESSION -> "FMRegressor(..., factorSize=" + model.factors;
+      case ModelOptions.RATINGS -> als(model.factors);
+      case ModelOptions.NETWORK ->
+          "MultilayerPerceptronClassifier(..., layers=" + Arrays.toString(model.layers);
       default -> null;
     };
   }

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Experiment(
     Settings settings,
-    ProblemSpec problem,
+    ProblemOptions problem,
     @Nullable Costs simulated,
     Arguments arguments,
     @Nullable ComparedEstimator estimator) {
@@ -132,7 +132,7 @@ public record Experiment(
   boolean isPlannedRace() {
     return isRace()
         && (!simulatesWorkers()
-            || problem.model().isFlexible()
+            || problem.model.isFlexible()
             || problem.hasValidation()
             || target().quality() != null)
         && !settings.usesCheckpoints();
@@ -193,7 +193,7 @@ public record Experiment(
 
   /** Returns the first option that rules out replicas in one of the modes, or null. */
   public @Nullable String conflictWithReplicas() {
-    Settings ofModel = settings.with(Keys.IS_FLEXIBLE, problem.model().isFlexible());
+    Settings ofModel = settings.with(Keys.IS_FLEXIBLE, problem.model.isFlexible());
     return modes().stream()
         .flatMap(
             mode ->
@@ -201,7 +201,7 @@ public record Experiment(
                     ofModel.with(Keys.MODE, mode.architecture()).conflictWithReplicas()))
         .min(Comparator.comparing(settings.keys()::indexOf))
         .map(Key::toString)
-        .orElse(problem.partition().equals(DataDistribution.IID) ? null : "--partition");
+        .orElse(problem.partition.equals(DataDistribution.IID) ? null : "--partition");
   }
 
   /**

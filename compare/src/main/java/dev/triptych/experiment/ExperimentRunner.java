@@ -163,7 +163,7 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
     // Starting and warming up take much of a short budget.
     double usable = Math.max(seconds / 4, seconds - 20);
     return new RowLimit(
-        VALUES_PER_CORE_SECOND * slots * usable / experiment.problem().model().costPerValue(),
+        VALUES_PER_CORE_SECOND * slots * usable / experiment.problem().model.costPerValue(),
         Duration.ofMillis((long) (1e3 * Math.max(2, SCAN_SHARE * seconds))),
         experiment.seed());
   }

@@ -8,8 +8,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.core.plan.Planner;
-import dev.triptych.core.plan.Replicas;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.RowKind;
 import dev.triptych.ml.TrainingProblem;
@@ -173,29 +172,19 @@ public record LoadedProblem(
 
   private Resources simulatedCluster(Experiment simulation) {
     int perHost = Objects.requireNonNull(simulation.simulated()).network().workersPerHost();
-    int slots = simulation.workers() * (layout().replicas() == null ? 1 : perHost);
+    int slots = layout().simulatedSlots(simulation.workers(), perHost);
     return TaskSlots.resources(data().blocks().context(), slots).simulated(slots, perHost);
   }
 
   /** Returns the same problem with the rows of a simulation's workers or replicas. */
   LoadedProblem gathered(Experiment simulation) {
-    TrainingData all = data();
-    Replicas replicas = layout().replicas();
+    Request request = new Requests(simulation).ofLayout(null);
+    Layout simulated =
+        layout()
+            .simulated(
+                request, data().summary(), data().rowsPerWorker(), simulatedCluster(simulation));
     TrainingData rows =
-        replicas == null
-            ? all.gathered(
-                Layout.given(simulation.workers(), false, "simulated"), simulation.mayValidate())
-            : all.gathered(
-                Planner.layout(
-                    new Requests(simulation).ofLayout(null),
-                    new Layout.Input(
-                        all.rowsPerWorker(),
-                        all.numFeatures(),
-                        all.numStored(),
-                        replicas.costs().width(),
-                        false),
-                    simulatedCluster(simulation)),
-                true);
+        data().gathered(simulated, simulation.mayValidate() || !simulation.simulatesWorkers());
     Input gathered = new Input(rows, input.schema, input.scaling, input.ratings);
     return new LoadedProblem(training, gathered, notes, problem, facts, null, rows::unpersist);
   }

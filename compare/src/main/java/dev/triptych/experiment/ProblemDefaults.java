@@ -16,70 +16,55 @@ import org.jspecify.annotations.Nullable;
  *
  * @param isFitted whether they follow from the data. Catalog and generated data are benchmarks with
  *     a fixed objective, and nothing is known about a custom model
+ * @param scale the value of {@code --scale}
  */
-record ProblemDefaults(Experiment experiment, NamedData named, boolean isFitted) {
+record ProblemDefaults(ModelOptions spec, boolean isLambdaSet, boolean isFitted, String scale) {
   static ProblemDefaults of(Experiment experiment, NamedData named) {
-    ModelSpec spec = experiment.problem().model();
-    return new ProblemDefaults(
-        experiment,
-        named,
-        experiment.problem().fitsDefaults()
+    ProblemOptions problem = experiment.problem();
+    ModelOptions spec = problem.model;
+    boolean isLambdaSet = experiment.arguments().has("--lambda");
+    boolean isFitted =
+        problem.fitsDefaults
             && named.generated() == null
             && named.catalogued() == null
             && !spec.isRatings()
-            && (!spec.isUserDefined() || isConvex(spec)));
-  }
-
-  private static boolean isConvex(ModelSpec spec) {
-    return ModelFamily.of(spec.smallest()).has(ModelFamily.Trait.CONVEX);
-  }
-
-  private ModelSpec spec() {
-    return experiment.problem().model();
-  }
-
-  private boolean isLambdaSet() {
-    return experiment.arguments().has("--lambda");
-  }
-
-  /** Returns the value of {@code --scale}. An explicit penalty refers to the given values. */
-  String scale() {
-    if (spec().isRatings()) {
-      return "none";
-    }
-    return Objects.requireNonNullElse(
-        experiment.problem().scale(), isFitted && !isLambdaSet() ? "auto" : named.defaultScale());
+            && (!spec.isUserDefined()
+                || ModelFamily.of(spec.smallest()).has(ModelFamily.Trait.CONVEX));
+    // An explicit penalty refers to the given values.
+    String scale =
+        Objects.requireNonNullElse(
+            problem.scale, isFitted && !isLambdaSet ? "auto" : named.defaultScale());
+    return new ProblemDefaults(spec, isLambdaSet, isFitted, spec.isRatings() ? "none" : scale);
   }
 
   boolean hasIntercept() {
-    return Objects.requireNonNullElse(spec().intercept(), isFitted);
+    return !spec.noIntercept && Objects.requireNonNullElse(spec.intercept, isFitted);
   }
 
   /** Returns true if {@link #objective} needs a sample of the rows. */
   boolean searches() {
-    return isFitted && PenaltySearch.isNeeded(spec().smallest(), isLambdaSet());
+    return isFitted && PenaltySearch.isNeeded(spec.smallest(), isLambdaSet);
   }
 
   /** Returns the objective, given the manifest of any checkpoint that the run resumes. */
   PenaltySearch.Result objective(
       Model model, @Nullable ExampleBlock sample, long numRows, Map<String, String> manifest) {
-    if (sample != null) {
-      return new PenaltySearch(model, sample, numRows)
-          .choose(isLambdaSet() ? (Double) spec().lambda() : null, spec().elasticNet());
-    }
-    return new PenaltySearch.Result(
-        new Objective(model, Regularizer.elasticNet(lambda(manifest), spec().elasticNet())),
-        List.of());
+    return sample != null
+        ? new PenaltySearch(model, sample, numRows)
+            .choose(isLambdaSet ? (Double) spec.lambda : null, spec.elasticNet)
+        : new PenaltySearch.Result(
+            new Objective(model, Regularizer.elasticNet(lambda(manifest), spec.elasticNet)),
+            List.of());
   }
 
   private double lambda(Map<String, String> manifest) {
-    if (isLambdaSet()) {
-      return spec().lambda();
+    if (isLambdaSet) {
+      return spec.lambda;
     } else if (isFitted) {
       // No L2 penalty suits both weights and factors in every unit of the label.
-      return spec().name().equals(ModelSpec.MACHINE_REGRESSION) ? 0 : spec().lambda();
+      return spec.name.equals(ModelOptions.MACHINE_REGRESSION) ? 0 : spec.lambda;
     }
     double saved = Double.parseDouble(manifest.getOrDefault("lambda", "0"));
-    return saved > 0 && spec().elasticNet() == 0 ? saved : spec().lambda();
+    return saved > 0 && spec.elasticNet == 0 ? saved : spec.lambda;
   }
 }

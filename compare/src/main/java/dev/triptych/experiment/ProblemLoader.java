@@ -3,7 +3,6 @@ package dev.triptych.experiment;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.LabelRule;
 import dev.triptych.core.family.linear.PenaltySearch;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
@@ -25,16 +24,13 @@ import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.ParsedInput;
 import dev.triptych.spark.data.RatingTable;
-import dev.triptych.spark.data.Scale;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.HadoopConf;
-import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -61,36 +57,21 @@ record ProblemLoader(
       int numSlots,
       RowLimit limit,
       Progress progress) {
-    ProblemSpec problem = experiment.problem();
+    ProblemOptions problem = experiment.problem();
 
     NamedData named = NamedData.of(problem.data(), spark.sessionState().newHadoopConf(), progress);
 
     ProblemDefaults defaults = ProblemDefaults.of(experiment, named);
-    boolean dependsOnLabels = problem.partition().kind() == DataDistribution.Kind.DIRICHLET;
+    boolean dependsOnLabels = problem.partition.kind() == DataDistribution.Kind.DIRICHLET;
     if (workers != null && experiment.simulated() != null && !dependsOnLabels) {
       workers = new Choice<>(Math.min(workers.value(), TASKS_OF_SIMULATION), workers.reason());
     }
     Request request = new Requests(experiment).ofLayout(workers);
+    int numWorkers = workers != null ? workers.value() : Math.max(experiment.workers(), numSlots);
     InputLoader loader =
-        new InputLoader(
-            spark,
-            new LoadOptions(
-                workers != null ? workers.value() : Math.max(experiment.workers(), numSlots),
-                problem.partition(),
-                experiment.seed(),
-                problem.numFeatures(),
-                Scale.parse(defaults.scale()),
-                LabelRule.of(problem.model().labelKind()),
-                problem.columns().label()),
-            problem.reading(),
-            problem.columns(),
-            problem.holdoutShare() == null || problem.holdoutShare() == 0
-                ? null
-                : new Holdout(problem.holdoutShare(), experiment.seed(), problem.isHoldoutRandom()),
-            new InputNotes(),
-            limit);
+        problem.loader(spark, numWorkers, experiment.seed(), defaults.scale(), limit);
     ProblemLoader load = new ProblemLoader(experiment, loader, named, defaults, request, numSlots);
-    return problem.model().isRatings() ? RatingsProblemLoader.problem(load) : load.examples();
+    return problem.model.isRatings() ? RatingsProblemLoader.problem(load) : load.examples();
   }
 
   /** Returns the loader that a training on the same input would have. */
@@ -129,8 +110,8 @@ record ProblemLoader(
   }
 
   private LoadedProblem examples() {
-    ProblemSpec problem = experiment.problem();
-    ParsedInput parsed = named.load(loader, problem.test(), problem.validationData());
+    ProblemOptions problem = experiment.problem();
+    ParsedInput parsed = named.load(loader, problem.test, problem.validationData());
     List<Runnable> releases = new ArrayList<>(List.of(parsed::close));
     Runnable release = () -> releases.forEach(Runnable::run);
     try {
@@ -143,9 +124,7 @@ record ProblemLoader(
       LoadedProblem.Input input = assigned.input;
       releases.add(input.data()::release);
       Model model =
-          problem
-              .model()
-              .build(rows.numFeatures(), schema.classes().size(), defaults.hasIntercept());
+          problem.model.build(rows.numFeatures(), schema.classes().size(), defaults.hasIntercept());
       requireKnownClasses(input, parsed.validation(), model);
       PenaltySearch.Result chosen =
           defaults.objective(
@@ -174,15 +153,15 @@ record ProblemLoader(
       @Nullable JavaRDD<ExampleBlock> validation) {}
 
   private Assigned assign(EncodedRows rows, ParsedInput parsed, InputSchema schema) {
-    ProblemSpec problem = experiment.problem();
-    int width = problem.model().weightsPerFeature();
+    ProblemOptions problem = experiment.problem();
+    int width = problem.model.weightsPerFeature();
     // Catalog datasets are documented with their mapped labels.
     ClassWeights weights =
-        problem.classWeights() == null
+        problem.model.classWeights == null
             ? null
             : ClassWeights.parse(
-                problem.classWeights(),
-                problem.model().labelKind(),
+                problem.model.classWeights,
+                problem.model.labelKind(),
                 named.catalogued() == null ? new ClassLabels(schema.classes()) : null);
     Layout layout = rows.layout(request, width, !experiment.stragglers().isNone(), numSlots);
     DataSummary.Statistics wanted = request.statistics((long) rows.numFeatures() * width);
@@ -204,7 +183,7 @@ record ProblemLoader(
         .decisions()
         .forEach(line -> notes.add(line.topic(), line.value() + " (" + line.reason() + ")"));
     if (input.scaling() != null
-        && experiment.problem().model().isUserDefined()
+        && experiment.problem().model.isUserDefined()
         && !ModelFamily.of(chosen.objective().model()).has(ModelFamily.Trait.LINEAR)) {
       notes.warn(
           "--scale: the weights of a user-defined model apply to scaled features; the factors are saved in the folder scaling");
@@ -212,20 +191,20 @@ record ProblemLoader(
   }
 
   private LoadedProblem examples(Assigned rows, PenaltySearch.Result chosen) {
-    ProblemSpec problem = experiment.problem();
-    ModelSpec spec = problem.model();
+    ProblemOptions problem = experiment.problem();
+    ModelOptions spec = problem.model;
     Objective objective = chosen.objective();
     boolean isAsPublished =
-        spec.elasticNet() == 0
-            && problem.classWeights() == null
-            && problem.holdoutShare() == null
+        spec.elasticNet == 0
+            && problem.model.classWeights == null
+            && problem.table.holdoutShare == null
             && problem.validationShare() == null
             && experiment.target().quality() == null
             && loader.notes().sample() == null
             && defaults.scale().equals(named.defaultScale());
     Double optimum =
         isAsPublished
-            ? named.optimum(spec.name(), objective.lambda(), defaults.hasIntercept())
+            ? named.optimum(spec.name, objective.lambda(), defaults.hasIntercept())
             : null;
     return problem(
         objective,
@@ -239,12 +218,12 @@ record ProblemLoader(
 
   private void requireKnownClasses(
       LoadedProblem.Input input, @Nullable JavaRDD<ExampleBlock> validation, Model model) {
-    ModelSpec spec = experiment.problem().model();
+    ModelOptions spec = experiment.problem().model;
     int numClasses = input.schema().classes().size();
     require(
-        !spec.name().equals(ModelSpec.NETWORK)
-            || experiment.problem().numClasses() != null
-            || spec.layers().get(spec.layers().size() - 1) == numClasses,
+        !spec.name.equals(ModelOptions.NETWORK)
+            || experiment.problem().classes != null
+            || spec.layers[spec.layers.length - 1] == numClasses,
         "--layers %s: expected %d as the last size, one for each class of the data",
         spec.sizes(),
         numClasses);
@@ -296,8 +275,8 @@ record ProblemLoader(
       @Nullable LoadedRatings ratings,
       Runnable release) {
     RatingTable testRatings = ratings == null ? null : ratings.test();
-    ProblemSpec problem = experiment.problem();
-    ModelSpec spec = problem.model();
+    ProblemOptions problem = experiment.problem();
+    ModelOptions spec = problem.model;
     JavaRDD<ExampleBlock> tests = input.data().test();
     Long numTestRows =
         testRatings != null
@@ -305,7 +284,7 @@ record ProblemLoader(
             : tests == null ? null : tests.map(block -> (long) block.numRows()).reduce(Long::sum);
     if (numTestRows != null && !problem.isGenerated()) {
       boolean isHeldOut =
-          problem.holdoutShare() != null || (spec.isRatings() && problem.test() == null);
+          problem.table.holdoutShare != null || (spec.isRatings() && problem.test == null);
       loader
           .notes()
           .add(
@@ -314,7 +293,7 @@ record ProblemLoader(
                       numTestRows, ratings != null && ratings.isImplicit() ? "pair" : "row")
                   + (isHeldOut ? " held out" : ""));
     }
-    Map<String, String> details = new LinkedHashMap<>(problem.details());
+    Map<String, String> details = problem.details(experiment.seed());
     details.putAll(found);
     Regularizer penalty = training.objective().regularizer();
     return new LoadedProblem(
@@ -322,28 +301,28 @@ record ProblemLoader(
         input,
         loader.notes(),
         new RunsFile.Problem(
-            spec.name(),
+            spec.name,
             training.ownSolver() != null
                 ? 0
-                : spec.elasticNet() == 0 || defaults.isFitted()
+                : spec.elasticNet == 0 || defaults.isFitted()
                     ? penalty.l1() + penalty.l2()
-                    : spec.lambda(),
+                    : spec.lambda,
             defaults.hasIntercept(),
             experiment.target().objective(),
             optimum),
         LoadedProblem.facts(
-            problem.shownName(), input.data(), training.objective().model(), numTestRows, details),
+            problem.shownName, input.data(), training.objective().model(), numTestRows, details),
         ratings,
         release);
   }
 
   /** Implements {@code --classes}: adds the numbered classes that the training data lacks. */
   private InputSchema withClasses(InputSchema schema) {
-    Integer numClasses = experiment.problem().numClasses();
+    Integer numClasses = experiment.problem().classes;
     int found = schema.classes().size();
     if (numClasses == null
         || found == numClasses
-        || !experiment.problem().model().name().equals(ModelSpec.SOFTMAX)) {
+        || !experiment.problem().model.name.equals(ModelOptions.SOFTMAX)) {
       return schema;
     }
     require(

@@ -43,12 +43,12 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
 
   static LoadedProblem problem(ProblemLoader load) {
     Experiment experiment = load.experiment();
-    ProblemSpec spec = experiment.problem();
+    ProblemOptions spec = experiment.problem();
     LoadedRatings ratings =
         LoadedRatings.read(
             load.loader(),
-            load.named().openRatings(load.loader(), spec.test(), spec.isImplicit()),
-            spec.isGenerated() ? 0 : Objects.requireNonNullElse(spec.holdoutShare(), HELD_OUT),
+            load.named().openRatings(load.loader(), spec.test, spec.isImplicit()),
+            spec.isGenerated() ? 0 : Objects.requireNonNullElse(spec.table.holdoutShare, HELD_OUT),
             spec.isImplicit());
     try {
       Choice<Solver> solver = solver(load, ratings);
@@ -105,7 +105,7 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
             settingOfSingleRatings(experiment),
             load.resumedManifest());
     Choice<Solver> sync =
-        RatingProblem.syncSolver(ratings.training(), experiment.problem().model().factors(), false);
+        RatingProblem.syncSolver(ratings.training(), experiment.problem().model.factors, false);
     if (solver.value() == Solver.BY_RATING
         || sync.value() == Solver.ALTERNATING
         || !experiment.modes().contains(Mode.SYNC)) {
@@ -146,14 +146,14 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
 
   private LoadedProblem grouped(@Nullable RatingProblem tested) {
     Experiment experiment = load.experiment();
-    ModelSpec model = experiment.problem().model();
+    ModelOptions model = experiment.problem().model;
     RatingTable table = ratings.training();
-    ALS als = new ALS().setRank(model.factors()).setSeed(experiment.seed());
+    ALS als = new ALS().setRank(model.factors).setSeed(experiment.seed());
     if (ratings.isImplicit()) {
       als.setImplicitPrefs(true).setAlpha(FeedbackPlan.ALPHA);
     }
     if (experiment.arguments().has("--lambda")) {
-      als.setRegParam(model.lambda());
+      als.setRegParam(model.lambda);
     } else if (ratings.isImplicit() && tested != null) {
       als.setRegParam(tested.regParam());
     }
@@ -183,11 +183,11 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
   }
 
   private LoadedProblem byRating() {
-    ModelSpec spec = load.experiment().problem().model();
+    ModelOptions spec = load.experiment().problem().model;
     Ratings rows = ratings.asRows(load.loader().options());
-    Model model = rows.model(spec.factors(), true, initialScale(load.experiment()));
+    Model model = rows.model(spec.factors, true, initialScale(load.experiment()));
     return load.problem(
-        new Objective(model, Regularizer.elasticNet(spec.lambda(), spec.elasticNet())),
+        new Objective(model, Regularizer.elasticNet(spec.lambda, spec.elasticNet)),
         new LoadedProblem.Input(
             rows.data().asGiven("ratings"), ratings.source.schema(), null, rows),
         null,
@@ -199,7 +199,7 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
 
   /** Adds an option with which another command of {@code mf} also steps on single ratings. */
   static void keepSingleRatings(Experiment experiment, Map<String, String> options) {
-    if (experiment.problem().model().isRatings()
+    if (experiment.problem().model.isRatings()
         && OF_SINGLE_RATINGS.stream().noneMatch(options::containsKey)) {
       options.put("--init-scale", "--init-scale " + Recipes.plain(initialScale(experiment)));
     }
@@ -208,7 +208,7 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
   private static double initialScale(Experiment experiment) {
     return (experiment.compares() && !experiment.mayValidate())
             || experiment.arguments().has("--init-scale")
-        ? experiment.problem().model().initScale()
+        ? experiment.problem().model.initScale
         : FactorizationMachine.INITIAL_SCALE_FOR_RATINGS;
   }
 

@@ -54,7 +54,7 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
     boolean alternates = problem.alternates(variant);
     if (variant.mode() == Mode.SYNC
         && !alternates
-        && experiment.problem().model().isFlexible()
+        && experiment.problem().model.isFlexible()
         && !experiment.mayValidate()) {
       options.put(
           "--sync-algorithm",

@@ -78,10 +78,10 @@ record Requests(Experiment experiment, Generalization ofProblem) {
       return Generalization.NONE;
     }
 
-    ProblemSpec problem = experiment.problem();
+    ProblemOptions problem = experiment.problem();
 
     return new Generalization(
-        problem.model().isFlexible(),
+        problem.model.isFlexible(),
         problem.validationData() != null,
         problem.validationShare(),
         null,

@@ -34,9 +34,11 @@ final class TestMetrics {
    * allows.
    */
   static void ifWanted(ExperimentRunner runner, Experiment experiment, Runnable evaluation) {
-    boolean isAsked =
-        experiment.problem().test() != null || experiment.problem().holdoutShare() != null;
-    double seconds = isAsked ? Double.POSITIVE_INFINITY : runner.budget().secondsLeft();
+
+    double seconds =
+        experiment.problem().asksForTest()
+            ? Double.POSITIVE_INFINITY
+            : runner.budget().secondsLeft();
     if (seconds > SPARE_SECONDS || !experiment.isAdaptive()) {
       try {
         runner

@@ -42,7 +42,7 @@ class TrainingOptionsTest {
 
   @Test
   void classesAreAnOrdinaryOption() {
-    assertThat(check("train", "--classes", "5").problem.classes).isEqualTo(5);
+    assertThat(check("train", "--classes", "5").problem).hasFieldOrPropertyWithValue("classes", 5);
     assertThat(err.toString()).isEmpty();
     assertThat(CommandLineRun.of("train", "--help-all").out()).contains("--classes");
   }

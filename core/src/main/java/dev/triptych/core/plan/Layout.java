@@ -101,9 +101,25 @@ public record Layout(
     return replicas != null && replicas.costs().sendsTouchedOnly();
   }
 
-  /** Returns false if a few replicas leave some executors to other fits. */
-  public boolean usesEveryExecutor() {
-    return replicas == null || replicas.areOnEveryExecutor();
+  /** Returns the task slots of simulated trainers. Each replica has a host of its own. */
+  public int simulatedSlots(int numTrainers, int slotsPerHost) {
+    return numTrainers * (replicas == null ? 1 : slotsPerHost);
+  }
+
+  /** Plans the same rows for a simulated cluster with the {@link #simulatedSlots}. */
+  public Layout simulated(
+      Request request, DataSummary data, long[] rowsPerWorker, Resources cluster) {
+    return replicas == null
+        ? given(cluster.numSlots(), false, "simulated")
+        : Planner.layout(
+            request,
+            new Input(
+                rowsPerWorker,
+                data.numFeatures(),
+                data.numStored(),
+                replicas.costs().width(),
+                false),
+            cluster);
   }
 
   /** Describes data that was assigned to workers before planning. */

@@ -23,7 +23,7 @@ class CenteredRowsTest {
   @Test
   void columnsThatEveryRowStoresAddNoEntries() {
     ExampleBlock result =
-        SPARSE.compressed().standardizeColumns(new int[] {1}, new double[] {4}, FACTORS);
+        new FeatureScaling(FACTORS, new int[] {1}, new double[] {4}).apply(SPARSE.compressed());
 
     assertThat(values(result)).containsExactly(2, 0, 0, 0, 0, 6, 0, 7, 0, -6, 40, 0);
     assertThat(result.numStored()).isEqualTo(6);
@@ -32,7 +32,9 @@ class CenteredRowsTest {
   @Test
   void aMissingValueIsCenteredAsZeroInEitherLayoutAndTheSourceStaysTheSame() {
     for (ExampleBlock block : new ExampleBlock[] {SPARSE, SPARSE.toDense()}) {
-      assertThat(values(block.standardizeColumns(new int[] {0, 3}, new double[] {1, 2}, FACTORS)))
+      assertThat(
+              values(
+                  new FeatureScaling(FACTORS, new int[] {0, 3}, new double[] {1, 2}).apply(block)))
           .containsExactly(0, 12, 0, -14, -2, 18, 0, -7, -2, 6, 40, -14);
       assertThat(values(block)).containsExactly(1, 4, 0, 0, 0, 6, 0, 1, 0, 2, 8, 0);
     }

@@ -229,8 +229,8 @@ public final class EncodedRows implements AutoCloseable {
   public TrainingData assign(Layout layout, DataProfile profile) {
     FeatureStatistics features = Objects.requireNonNull(profile.features());
     TrainingData data = assign(layout, features.meanSquaredNorm(), profile);
-    // Concurrent fits may spread their trainers over the executors, and each needs its rows there.
-    if (!packed.ownsCache && layout.usesEveryExecutor()) {
+
+    if (!packed.ownsCache && layout.isShareable()) {
       data.rows.preparedCopies =
           packed.copies.forRows(
               List.of(

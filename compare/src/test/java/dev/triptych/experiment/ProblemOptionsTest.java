@@ -1,9 +1,8 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
-import org.apache.spark.SparkConf;
 import org.junit.jupiter.api.Test;
 
 class ProblemOptionsTest {
@@ -11,8 +10,9 @@ class ProblemOptionsTest {
   void runsOnDifferentLabelColumnsHaveDifferentDetails() {
     ProblemOptions options = new ProblemOptions();
     options.labelColumn = "clicked";
-    Map<String, String> clicked = options.spec("a.csv", 1, new SparkConf()).details();
+    Map<String, String> clicked = options.details(1);
     options.labelColumn = "bought";
-    assertThat(options.spec("a.csv", 1, new SparkConf()).details()).isNotEqualTo(clicked);
+
+    assertThat(options.details(1)).isNotEqualTo(clicked);
   }
 }

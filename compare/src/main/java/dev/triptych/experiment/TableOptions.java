@@ -1,11 +1,10 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.Suggestion;
 import dev.triptych.core.loss.Loss.LabelKind;
-import dev.triptych.experiment.Scope;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.table.ColumnOptions;
 import java.util.LinkedHashMap;

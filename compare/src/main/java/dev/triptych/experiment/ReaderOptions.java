@@ -1,4 +1,4 @@
-package dev.triptych.cli;
+package dev.triptych.experiment;
 
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Options that override what is detected about data files. */
-final class ReaderOptions {
+public final class ReaderOptions {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
@@ -78,7 +78,7 @@ final class ReaderOptions {
   @Nullable Integer indexBase;
 
   /** Validates the options. */
-  ReadOptions values() {
+  public ReadOptions values() {
     String text =
         separator == null
             ? null
