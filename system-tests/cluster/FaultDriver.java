@@ -10,8 +10,8 @@ import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.Progress;
 import dev.triptych.experiment.ResultSink;
 import dev.triptych.experiment.TimeBudget;
+import dev.triptych.report.ReportFiles;
 import dev.triptych.report.RunsFile;
-import dev.triptych.report.RunsJson;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -45,7 +45,7 @@ public final class FaultDriver {
         System.err.println("train " + line);
         try {
           RunsFile runs = train(spark, ("train " + line).split(" "));
-          emit(Map.of("event", "finished", "runs", JSON.readTree(RunsJson.write(runs))));
+          emit(Map.of("event", "finished", "runs", JSON.readTree(ReportFiles.json(runs))));
         } catch (Exception e) { // Spark throws checked exceptions without declaring them.
           e.printStackTrace();
           emit(Map.of("event", "stopped", "message", String.valueOf(e.getMessage())));

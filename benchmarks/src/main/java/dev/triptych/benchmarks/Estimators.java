@@ -108,7 +108,7 @@ public final class Estimators {
                 Scale.NONE,
                 new LabelRule(LabelKind.BINARY, Map.of()),
                 null));
-    return MllibRows.of(generated, true);
+    return MllibRows.of(generated.blocks(), true);
   }
 
   private void raceAll(String data) {

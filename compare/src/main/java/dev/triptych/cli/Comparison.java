@@ -13,11 +13,8 @@ import dev.triptych.report.Contest;
 import dev.triptych.report.Question;
 import dev.triptych.report.Recommendation;
 import dev.triptych.report.ReportFiles;
-import dev.triptych.report.ReportHtml;
-import dev.triptych.report.Runs;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Recipe;
-import dev.triptych.report.RunsJson;
 import dev.triptych.report.Verdict;
 import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.spark.read.SessionSettings;
@@ -81,29 +78,31 @@ public final class Comparison {
       """;
 
   private final SparkSession spark;
-  private final RunsFile runs;
+  private final Experiment experiment;
+  private final UnaryOperator<String> spelling;
+  private final String inputSummary;
   // By worker.
   private final List<String> hosts;
+  private final RunsFile runs;
 
-  private final String inputSummary;
-  private final boolean isAdaptive;
-  private final UnaryOperator<String> spelling;
-  private final @Nullable ComparedEstimator estimator;
-
-  private Comparison(
-      SparkSession spark,
-      RunsFile runs,
-      List<String> hosts,
-      String inputSummary,
-      Experiment experiment,
-      UnaryOperator<String> spelling) {
-    this.spelling = spelling;
-    this.isAdaptive = experiment.isAdaptive();
-    this.estimator = experiment.estimator();
-    this.inputSummary = inputSummary;
+  /** Runs a comparison; {@code spelling} names the options in its messages. */
+  private Comparison(SparkSession spark, TrainingOptions options, UnaryOperator<String> spelling) {
     this.spark = spark;
-    this.runs = runs;
-    this.hosts = hosts;
+    this.spelling = spelling;
+    this.experiment = options.experiment(null, false, spark.sparkContext().getConf());
+    ExperimentRunner runner = ConsoleProgress.runner(spark, experiment.budget());
+    ResultSink sink =
+        new ResultSink() {
+          @Override
+          public String tolerate(Exception failure) {
+            return spelling.apply(Triptych.reason(failure));
+          }
+        };
+    try (LoadedProblem loaded = ConsoleProgress.load(runner, experiment)) {
+      this.hosts = NetworkProbe.hosts(loaded.data().blocks());
+      this.inputSummary = summary(loaded, spelling);
+      this.runs = runner.run(experiment, loaded, sink);
+    }
   }
 
   /** Returns a builder with typed methods for the options. */
@@ -193,26 +192,7 @@ public final class Comparison {
 
   private static Comparison run(
       SparkSession spark, TrainingOptions options, UnaryOperator<String> spelling) {
-    return SessionSettings.during(spark, () -> compare(spark, options, spelling));
-  }
-
-  private static Comparison compare(
-      SparkSession spark, TrainingOptions options, UnaryOperator<String> spelling) {
-    Experiment experiment = options.experiment(null, false, spark.sparkContext().getConf());
-    ExperimentRunner runner = ConsoleProgress.runner(spark, experiment.budget());
-    ResultSink sink =
-        new ResultSink() {
-          @Override
-          public String tolerate(Exception failure) {
-            return spelling.apply(Triptych.reason(failure));
-          }
-        };
-    try (LoadedProblem loaded = ConsoleProgress.load(runner, experiment)) {
-      List<String> hosts = NetworkProbe.hosts(loaded.data().blocks());
-      String summary = summary(loaded, spelling);
-      RunsFile runs = runner.run(experiment, loaded, sink);
-      return new Comparison(spark, runs, hosts, summary, experiment, spelling);
-    }
+    return SessionSettings.during(spark, () -> new Comparison(spark, options, spelling));
   }
 
   private static String summary(LoadedProblem loaded, UnaryOperator<String> spelling) {
@@ -268,6 +248,7 @@ public final class Comparison {
   }
 
   private ComparedEstimator compared() {
+    ComparedEstimator estimator = experiment.estimator();
     if (estimator == null) {
       throw new IllegalStateException("this comparison has no estimator; pass one to compare");
     }
@@ -408,19 +389,13 @@ public final class Comparison {
 
   /** The runs as {@code runs.json} has them, with their labels; Spark reads them. */
   private Dataset<Row> table() {
-    List<String> labels =
-        isAdaptive ? Runs.labelsOfRepetitions(runs.runs()) : Runs.labels(runs.runs());
-    List<String> lines = new ArrayList<>();
-    for (int i = 0; i < labels.size(); i++) {
-      lines.add(
-          RunsJson.line(runs.runs().get(i), labels.get(i), runs.conditions(runs.runs().get(i))));
-    }
+    List<String> lines = ReportFiles.jsonLines(runs, experiment.isAdaptive());
     return spark.read().schema(SCHEMA).json(spark.createDataset(lines, Encoders.STRING()));
   }
 
   /** The whole report, a page that needs no network. */
   public String report() {
-    return ReportHtml.render(runs);
+    return ReportFiles.html(runs);
   }
 
   /**

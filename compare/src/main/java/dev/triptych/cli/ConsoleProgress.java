@@ -7,13 +7,11 @@ import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.Progress;
 import dev.triptych.experiment.TimeBudget;
-import dev.triptych.spark.ProgressListener;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +44,7 @@ final class ConsoleProgress implements Progress {
   @Override
   public void announce(String line) {
     if (!TaskProgress.isTerminal()) {
-      System.err.println(isLimited() ? line + "; " + timeLeft(budget.secondsLeft()) : line);
+      System.err.println(budget.isLimited() ? line + "; " + timeLeft(budget) : line);
     }
   }
 
@@ -74,34 +72,15 @@ final class ConsoleProgress implements Progress {
 
   @Override
   public Progress.Step begin(String title, boolean isTimed) {
-    // A race has no planned number of epochs, so its bar shows the budget.
-    AtomicReference<String> phase = new AtomicReference<>("");
-    TaskProgress bar =
-        TaskProgress.ofTraining(
-            title,
-            (done, all) ->
-                isLimited()
-                    ? timeLeft(budget.secondsLeft())
-                    : phase.get() + TaskProgress.EPOCHS.inWords(done, all));
-    ProgressListener listener =
-        isLimited()
-            ? (epochs, all) ->
-                bar.progressed(budget.totalSeconds() - budget.secondsLeft(), budget.totalSeconds())
-            : bar;
-    listener.progressed(0, 1);
-    LiveRun run = new LiveRun(title, listener, phase::set, bar::close);
+    LiveRun run = new LiveRun(title, budget);
     if (isTimed) {
       live.add(run);
     }
     return run;
   }
 
-  private boolean isLimited() {
-    return Double.isFinite(budget.totalSeconds());
-  }
-
-  static String timeLeft(double seconds) {
-    long whole = (long) Math.ceil(seconds);
+  static String timeLeft(TimeBudget budget) {
+    long whole = (long) Math.ceil(budget.secondsLeft());
     return whole < 120
         ? "at most " + whole + " s left"
         : "at most " + (whole + 59) / 60 + " min left";

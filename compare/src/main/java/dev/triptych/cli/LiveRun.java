@@ -7,69 +7,73 @@ import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.experiment.Progress;
-import dev.triptych.spark.ProgressListener;
+import dev.triptych.experiment.TimeBudget;
 import dev.triptych.spark.ProgressListener.LiveStatus;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of a run while it goes on, and when it is done, as HTML. Thread-safe. */
+/** Shows a run on the console while it goes on, and as HTML also when it is done. Thread-safe. */
 final class LiveRun implements Progress.Step {
   private static final int WIDTH = 480;
   private static final int HEIGHT = 120;
 
   private final String title;
-  private final ProgressListener next;
-  private final Runnable onClose;
-  private final Consumer<String> onPhase;
+  private final TimeBudget budget;
+  private final TaskProgress bar;
   private String phase = "";
   private String progress = "";
   private List<TracePoint> trace = new ArrayList<>();
   private @Nullable LiveStatus status;
 
-  /**
-   * A run that begins now.
-   *
-   * @param title such as {@code async, seed 2 (2 of 5)}
-   * @param next hears the same
-   * @param onPhase receives a prefix that names the current phase
-   */
-  LiveRun(String title, ProgressListener next, Consumer<String> onPhase, Runnable onClose) {
-    this.onPhase = onPhase;
-    this.onClose = onClose;
+  /** Begins a run with a title such as {@code async, seed 2}. */
+  LiveRun(String title, TimeBudget budget) {
     this.title = title;
-    this.next = next;
+    this.budget = budget;
+    this.bar = TaskProgress.ofTraining(title, this::inWords);
+    show(0, 1);
+  }
+
+  /** A race has no planned number of epochs, so its bar shows the budget. */
+  private void show(double done, double all) {
+    if (budget.isLimited()) {
+      bar.progressed(budget.totalSeconds() - budget.secondsLeft(), budget.totalSeconds());
+    } else {
+      bar.progressed(done, all);
+    }
+  }
+
+  private synchronized String inWords(double done, double all) {
+    return budget.isLimited()
+        ? ConsoleProgress.timeLeft(budget)
+        : phase + TaskProgress.EPOCHS.inWords(done, all);
   }
 
   @Override
   public synchronized void progressed(double done, double all) {
-    next.progressed(done, all);
+    show(done, all);
     progress = phase + text("epoch %.2f of %s", Math.min(done, all), all);
   }
 
   @Override
   public synchronized void began(Phase current) {
     phase = current == Phase.MAIN ? "" : current.optionName().replace('-', ' ') + ", ";
-    onPhase.accept(phase);
   }
 
   @Override
   public synchronized void observed(LiveStatus now) {
-    next.observed(now);
     status = now;
   }
 
   @Override
   public synchronized void evaluated(TracePoint latest) {
-    next.evaluated(latest);
     trace.add(latest);
   }
 
   @Override
   public void close() {
-    onClose.run();
+    bar.close();
   }
 
   @Override

@@ -5,9 +5,9 @@ import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.metrics.FitQuality.FoldedLoss;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.experiment.RunLimits.HeldOutUse;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.EncodedRows;
@@ -65,26 +65,21 @@ final class CommandFitter implements Fitter, AutoCloseable {
   public Result fit(
       Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress) {
     Variant variant = setup.variant();
-    Experiment training = loader.experiment().training(variant, setup.numReplicas());
+    Experiment training = setup.timed();
     LoadedProblem own =
         reload.apply(loader.of(training), isWarmUp && warmUp != null ? warmUp.training() : all);
     Experiment resolved = training.withWorkers(own.layout().numTrainers());
     try (TrainingSession session = own.newSession(resolved)) {
       Budget budget =
-          new RunLimits(
-                  resolved,
-                  null,
-                  CostModel.isLongPass(own.data().numStored()),
-                  RunLimits.HeldOutUse.NONE)
+          new RunLimits(resolved, own, null, HeldOutUse.NONE)
               .of(variant, false, Double.POSITIVE_INFINITY);
       Trained trained =
           new VariantTrainer(resolved, own, session, sink)
               .train(variant, repetition, budget, true, progress);
-      Experiment advised =
-          setup.setsReplicas() ? training : loader.experiment().training(variant, null);
+
       return new Result(
           trained,
-          Recipes.of(advised, own, loader.loader().spark()).of(variant, trained.run()),
+          Recipes.of(setup.advised(), own, loader.loader().spark()).of(variant, trained.run()),
           () -> quality(trained.run(), Objects.requireNonNull(trained.model())));
     } finally {
       own.close();

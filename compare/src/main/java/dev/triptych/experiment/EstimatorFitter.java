@@ -5,6 +5,7 @@ import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ExecutedPlan;
+import dev.triptych.experiment.Fitter.Setup;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.settings.Keys;
@@ -14,7 +15,7 @@ import dev.triptych.spark.ProgressListener;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.apache.spark.ml.Estimator;
@@ -70,9 +71,7 @@ final class EstimatorFitter implements Fitter {
     ModeParams<?> params = (ModeParams<?>) estimator;
     params.clear(params.checkpointDir()).clear(params.resumeFrom());
     params.setSeed(params.getSeed() + repetition);
-    if (setup.numReplicas() != null) {
-      params.setNumReplicas(setup.numReplicas().value());
-    }
+    Optional.ofNullable(setup.timed().numReplicas()).ifPresent(params::setNumReplicas);
     Model<?> model = estimator.fit(isWarmUp ? ofWarmUp : rows);
     TrainingRun run = RunSummary.find(model);
     return new Result(
@@ -106,13 +105,7 @@ final class EstimatorFitter implements Fitter {
     if (experiment.settings().isSet(Keys.WORKERS)) {
       params.put("numWorkers", experiment.workers());
     }
-    Integer numReplicas =
-        setup.setsReplicas()
-            ? Objects.requireNonNull(setup.numReplicas()).value()
-            : experiment.numReplicas();
-    if (numReplicas != null) {
-      params.put("numReplicas", numReplicas);
-    }
+    params.computeIfAbsent("numReplicas", name -> setup.advised().numReplicas());
     return params;
   }
 

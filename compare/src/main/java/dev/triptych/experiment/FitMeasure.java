@@ -1,16 +1,10 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.metrics.FitQuality;
-import dev.triptych.core.model.Model;
-import dev.triptych.core.plan.Choice;
-import dev.triptych.core.plan.DataSummary;
-import dev.triptych.core.plan.Replicas;
-import dev.triptych.core.plan.Request;
-import dev.triptych.core.plan.Resources;
-import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.experiment.Fitter.Setup;
 import dev.triptych.experiment.Scheduler.Need;
 import dev.triptych.experiment.Scheduler.Round;
 import dev.triptych.ml.training.FitClock;
@@ -18,9 +12,6 @@ import dev.triptych.report.Question;
 import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
-import dev.triptych.spark.cluster.LinkProbe;
-import dev.triptych.spark.cluster.TaskSlots;
-import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.worker.NetworkMeasurement;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executors;
 import org.apache.commons.collections4.ListUtils;
-import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,17 +60,21 @@ final class FitMeasure implements Trials.Measure {
 
   /** What is known of one candidate. */
   private static final class Entry {
-    final Fitter.Setup setup;
+    final Setup setup;
     final Variant variant;
+
+    /** The default fit of its mode, if this is the one on all executors. */
+    final @Nullable Entry usual;
+
     final List<Timing> timings = new ArrayList<>();
     @Nullable FitQuality quality;
     String layout = "";
     int numTrainers;
 
-    Entry(Fitter.Setup setup) {
-      Variant base = setup.variant();
+    Entry(Setup setup, @Nullable Entry usual) {
       this.setup = setup;
-      this.variant = new Variant(base.mode(), base.way(), setup.label(), false, base.question());
+      this.variant = setup.variant();
+      this.usual = usual;
     }
   }
 
@@ -92,7 +86,7 @@ final class FitMeasure implements Trials.Measure {
   private final LoadedProblem problem;
   private final RunLog log;
   private final Fitter fitter;
-  private final Resources resources;
+  private final FitLayouts layouts;
 
   // By label.
   private final Map<String, Entry> entries = new LinkedHashMap<>();
@@ -109,36 +103,15 @@ final class FitMeasure implements Trials.Measure {
     this.problem = trials.problem;
     this.log = trials.log;
     this.fitter = fitter;
-    SparkContext spark = trials.runner.spark().sparkContext();
-    this.resources = TaskSlots.resources(spark, TaskSlots.now(spark));
+    this.layouts = new FitLayouts(experiment, problem, trials.runner.spark().sparkContext());
     Variant.all(experiment).stream()
         .filter(each -> !each.slowed())
         .sorted(Comparator.comparing(each -> each.mode() != fitter.givenMode()))
-        .forEachOrdered(
-            each ->
-                add(new Fitter.Setup(each, trials.prepare(() -> replicasOfAllRows(each)), false)));
+        .forEachOrdered(each -> add(trials.prepare(() -> layouts.usual(each)), null));
   }
 
-  private Entry add(Fitter.Setup setup) {
-    return entries.computeIfAbsent(setup.label(), label -> new Entry(setup));
-  }
-
-  /** Returns null unless the loaded rows are a sample, and all rows would get replicas. */
-  private @Nullable Choice<Integer> replicasOfAllRows(Variant variant) {
-    Double share = problem.notes().sampleShare();
-    if (share == null || experiment.numReplicas() != null || problem.ratings() != null) {
-      return null;
-    }
-    Experiment training = experiment.training(variant, null);
-    Request request = new Requests(training, problem.training().generalization()).ofLayout(null);
-    Model model = problem.objective().model();
-    DataSummary summary = problem.data().summary();
-    Replicas replicas = Replicas.ofWhole(request, model, summary, share, resources);
-    if (replicas != null && replicas.dependOnNetwork()) {
-      Resources measured = LinkProbe.measured(problem.data().blocks().context(), resources);
-      replicas = Replicas.ofWhole(request, model, summary, share, measured);
-    }
-    return replicas == null ? null : new Choice<>(replicas.count().value(), "as for all rows");
+  private Entry add(Setup setup, @Nullable Entry usual) {
+    return entries.computeIfAbsent(setup.variant().label(), label -> new Entry(setup, usual));
   }
 
   @Override
@@ -151,14 +124,15 @@ final class FitMeasure implements Trials.Measure {
     Deque<Entry> waiting = new ArrayDeque<>(entries.values());
     while (!waiting.isEmpty()) {
       Entry entry = waiting.remove();
-      if (entry.setup.setsReplicas() && !affordsAnother(ranking(), budget.trainingSecondsLeft())) {
+      if (entry.usual != null && !affordsAnother(ranking(), budget.trainingSecondsLeft())) {
         continue;
       }
       TrainingRun run =
           log.isEmpty() ? firstWarmUp(entry) : fit(entry, 0, secondsForWarmUp(waiting.size() + 1));
-      if (run != null && leavesExecutorsIdle(entry.setup, run)) {
-        Choice<Integer> all = new Choice<>(resources.numExecutors(), Choice.SET);
-        waiting.add(add(new Fitter.Setup(entry.setup.variant(), all, true)));
+      Setup wider =
+          run == null || entry.usual != null ? null : layouts.onAllExecutors(entry.variant, run);
+      if (wider != null) {
+        waiting.add(add(wider, entry));
       }
     }
     // If a candidate could not even warm up, the advice needs all the remaining time.
@@ -170,14 +144,6 @@ final class FitMeasure implements Trials.Measure {
         ranking().finished().stream().map(each -> entry(each.label()).variant).toList();
     scheduler = new Scheduler(warm, false);
     return warm;
-  }
-
-  private boolean leavesExecutorsIdle(Fitter.Setup setup, TrainingRun run) {
-    return run.settings().containsKey(LocalSteps.CORES)
-        && run.workers().size() < resources.numExecutors()
-        && resources.numExecutors() <= problem.data().numRows() / 2
-        && !setup.setsReplicas()
-        && experiment.numReplicas() == null;
   }
 
   /** Returns true if one more warm-up leaves time for two warm fits of each candidate so far. */
@@ -308,11 +274,7 @@ final class FitMeasure implements Trials.Measure {
     String title = variant.label() + (round == 0 ? ", warm-up" : ", whole fit " + round);
     Timed timed =
         trials.attempt(
-            variant,
-            title,
-            round > 0,
-            allowed,
-            step -> timed(entry.setup, round, repetition, step));
+            variant, title, round > 0, allowed, step -> timed(entry, round, repetition, step));
     entry.timings.removeIf(each -> each.round() == round);
     if (timed != null) {
       double seconds = timed.stages.values().stream().mapToDouble(Double::doubleValue).sum();
@@ -320,8 +282,8 @@ final class FitMeasure implements Trials.Measure {
       RunLog.Entry logged =
           log.add(variant, timed.result.trained().with(timed.run), null, timed.result.recipe());
       if (repetition == 0) {
-        log.keep(logged, !entry.setup.setsReplicas());
-        entry.layout = layoutOf(timed.run);
+        log.keep(logged, entry.usual == null);
+        entry.layout = layouts.describe(timed.run);
         entry.numTrainers = timed.run.workers().size();
       }
       if (round == 0) {
@@ -348,45 +310,34 @@ final class FitMeasure implements Trials.Measure {
     return timed == null || log.hasFailed(variant) ? null : timed.run;
   }
 
-  private Timed timed(Fitter.Setup setup, int round, int repetition, Progress.Step progress) {
+  private Timed timed(Entry entry, int round, int repetition, Progress.Step progress) {
     try (NetworkMeasurement network =
             NetworkMeasurement.start(trials.runner.spark().sparkContext());
         FitClock clock = new FitClock(round > 0)) {
-      boolean isSaved = repetition == 0 && !setup.setsReplicas();
+      boolean isSaved = repetition == 0 && entry.usual == null;
       Fitter.Result result =
           fitter.fit(
-              setup, repetition, round == 0, isSaved ? trials.sink : ResultSink.NONE, progress);
+              entry.setup,
+              repetition,
+              round == 0,
+              isSaved ? trials.sink : ResultSink.NONE,
+              progress);
       Map<String, Double> stages = clock.stages();
       TrainingRun run =
           result
               .trained()
               .run()
               .withSetting(Question.SETTING, Question.BEST_EFFORT.optionName())
-              .withSetting(WholeFits.CANDIDATE, setup.label());
+              .withSetting(WholeFits.CANDIDATE, entry.variant.label());
       if (run.stopReason() == StopReason.DIVERGED) {
         throw new RunStoppedException(
             "%s diverged at update %d; try a smaller --step-size"
-                .formatted(setup.label(), run.divergedAtUpdate()));
+                .formatted(entry.variant.label(), run.divergedAtUpdate()));
       }
       progress.end(run);
       return new Timed(
           result, network == null ? run : run.withCounters(network.counters()), stages);
     }
-  }
-
-  /** Returns text such as {@code 2 replicas of 4 cores, on 2 of 4 executors}. */
-  private String layoutOf(TrainingRun run) {
-    int count = run.workers().size();
-    String cores = run.settings().get(LocalSteps.CORES);
-    if (cores == null) {
-      return count == 0 ? "" : InputNotes.count(count, "worker");
-    }
-    int numExecutors = resources.numExecutors();
-    return InputNotes.count(count, "replica")
-        + (cores.equals("1") ? "" : " of " + cores + " cores")
-        + (numExecutors == 1
-            ? ""
-            : " on %d of %d executors".formatted(Math.min(count, numExecutors), numExecutors));
   }
 
   /**
@@ -396,11 +347,10 @@ final class FitMeasure implements Trials.Measure {
   List<Variant> finish() {
     WholeFits fits = ranking();
     for (Candidate candidate : fits.finished()) {
-      Entry base = entry(candidate.label());
-      if (!couldLead(fits, candidate, (double) resources.numExecutors() / base.numTrainers)) {
-        entries
-            .values()
-            .removeIf(each -> each.timings.isEmpty() && each.setup.variant().equals(base.variant));
+      Entry usual = entry(candidate.label());
+      if (!couldLead(
+          fits, candidate, (double) layouts.resources().numExecutors() / usual.numTrainers)) {
+        entries.values().removeIf(each -> each.timings.isEmpty() && usual.equals(each.usual));
       }
     }
     log.describe(ranking());

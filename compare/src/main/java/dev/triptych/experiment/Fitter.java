@@ -1,7 +1,6 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.metrics.FitQuality;
-import dev.triptych.core.plan.Choice;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
 import java.util.function.Supplier;
@@ -12,14 +11,10 @@ interface Fitter {
   /**
    * One way to fit.
    *
-   * @param numReplicas null to leave them to the planner
-   * @param setsReplicas whether the recipe names that number; otherwise all rows get it anyway
+   * @param advised the training that its recipe repeats
+   * @param timed the same, but on a sample with the replicas that all rows would get
    */
-  record Setup(Variant variant, @Nullable Choice<Integer> numReplicas, boolean setsReplicas) {
-    String label() {
-      return variant.label() + (setsReplicas ? " on all executors" : "");
-    }
-  }
+  record Setup(Variant variant, Experiment advised, Experiment timed) {}
 
   /**
    * A finished fit.

@@ -1,7 +1,6 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.spark.data.TrainingData;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.spark.api.java.JavaRDD;
@@ -23,15 +22,10 @@ public final class MllibRows {
   private MllibRows() {}
 
   /**
-   * One row per example, in as many partitions as there are workers.
+   * Returns one row per example, and one partition per partition of blocks.
    *
    * @param binary whether labels are −1 and +1, for which MLlib wants 0 and 1
    */
-  public static Dataset<Row> of(TrainingData data, boolean binary) {
-    return of(data.blocks(), binary);
-  }
-
-  /** One row per example, one partition per partition of blocks. */
   public static Dataset<Row> of(JavaRDD<ExampleBlock> blocks, boolean binary) {
     StructType schema =
         new StructType()

@@ -54,7 +54,7 @@ public final class MllibTrainer implements Trainer<RunSettings> {
       Objective objective, TrainingData data, RunSettings settings, ProgressListener progress) {
     LinearModel model = (LinearModel) objective.model();
     Dataset<Row> rows =
-        MllibRows.of(data, model.labelKind() == LabelKind.BINARY)
+        MllibRows.of(data.blocks(), model.labelKind() == LabelKind.BINARY)
             .persist(StorageLevel.MEMORY_AND_DISK());
     try {
       rows.count();

@@ -1,5 +1,6 @@
 package dev.triptych.experiment;
 
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TargetRule;
@@ -23,8 +24,7 @@ final class RunLimits {
 
   private static final double MIN_SECONDS = 1;
 
-  // Each trace point costs a pass over the data.
-
+  /** Each trace point costs a pass over the data. */
   private static final int FEW_SNAPSHOTS = 10;
 
   private final Experiment experiment;
@@ -52,11 +52,11 @@ final class RunLimits {
     RANKING
   }
 
-  RunLimits(Experiment experiment, @Nullable Goal goal, boolean isLarge, HeldOutUse heldOut) {
+  RunLimits(Experiment experiment, LoadedProblem problem, @Nullable Goal goal, HeldOutUse heldOut) {
     this.heldOut = heldOut;
     this.experiment = experiment;
     this.goal = goal;
-    this.isLarge = isLarge;
+    this.isLarge = CostModel.isLongPass(problem.data().numStored());
   }
 
   /** Returns the user's target or the objective at a level; null if neither is known. */

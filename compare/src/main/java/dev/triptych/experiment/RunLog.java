@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.GossipRunner;
 import dev.triptych.report.GraphPicture;
@@ -68,8 +69,12 @@ final class RunLog {
         @Nullable Recipe recipe) {
       RunsFile.Graph graph = null;
       if (variant.mode() == Mode.GOSSIP && !result.trace().isEmpty()) {
-        Settings asked = variant.settings(experiment);
-        Settings used = result.hasReplicas() ? GossipRunner.ofReplicas(asked) : asked;
+        // What the user has left open, the plan may have chosen.
+        Settings used =
+            variant
+                .settings(experiment)
+                .withDefault(Keys.GOSSIP_ALGORITHM, result.settings().get("gossip-algorithm"))
+                .withDefault(Keys.TOPOLOGY, result.settings().get("topology"));
         graph = GraphPicture.of(GossipRunner.graph(used, result.workers().size()).mixing());
       }
       Map<String, Double> metrics = TestMetrics.of(problem, result, tested);
@@ -253,13 +258,11 @@ final class RunLog {
     Costs costs = experiment.simulated();
     if (costs != null) {
       Costs.Network network = costs.network();
-      String hosts =
-          RunsFile.Environment.simulated(
-                  experiment.workers(), network.bandwidth() * Byte.SIZE, network.latency())
-              .master();
-      int perHost = problem.layout().replicas() == null ? network.workersPerHost() : 1;
-      return new RunsFile.Environment(
-          perHost == 1 ? hosts : hosts + ", " + perHost + " per host", null);
+      return RunsFile.Environment.simulated(
+          experiment.workers(),
+          experiment.simulatesWorkers() ? network.workersPerHost() : 1,
+          network.bandwidth() * Byte.SIZE,
+          network.latency());
     }
     SparkContext spark = problem.data().blocks().context();
     return new RunsFile.Environment(spark.master(), Math.max(1, TaskSlots.now(spark)));

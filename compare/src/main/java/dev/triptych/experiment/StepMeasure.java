@@ -1,6 +1,5 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.StopReason;
@@ -119,8 +118,7 @@ final class StepMeasure implements Trials.Measure {
                       ? testMetricOfConstant()
                       : plans.get(0).heldOutMetricOfConstant()));
     }
-    this.limits =
-        new RunLimits(experiment, goal, CostModel.isLongPass(problem.data().numStored()), heldOut);
+    this.limits = new RunLimits(experiment, problem, goal, heldOut);
     this.recipes = Recipes.of(experiment, problem, trials.runner.spark());
     boolean hasLevels =
         chosen == null && goal != null && !goal.isApproximate() && heldOut != HeldOutUse.RANKING;

@@ -55,6 +55,10 @@ public final class TimeBudget {
     return totalSeconds;
   }
 
+  public boolean isLimited() {
+    return Double.isFinite(totalSeconds);
+  }
+
   /** Returns the seconds until the limit. */
   public double secondsLeft() {
     return isStopped ? 0 : Math.max(0, totalSeconds - (double) (System.nanoTime() - start) / 1e9);

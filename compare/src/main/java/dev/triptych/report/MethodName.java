@@ -1,5 +1,7 @@
 package dev.triptych.report;
 
+import static java.util.Map.entry;
+
 import dev.triptych.core.training.Phase;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
@@ -11,27 +13,17 @@ import java.util.stream.Collectors;
 /** Names what a run executed. A phase that it never began is left out. */
 final class MethodName {
   private static final Map<String, String> NAMES =
-      Map.of(
-          "lbfgs",
-          "L-BFGS",
-          "owlqn",
-          "OWL-QN",
-          "gd",
-          "gradient descent",
-          "gd-line-search",
-          "gradient descent",
-          "svrg",
-          "SVRG",
-          "als",
-          "ALS",
-          "sgd",
-          "SGD",
-          "ftrl",
-          "FTRL",
-          "adam",
-          "Adam",
-          "nesterov",
-          "Nesterov");
+      Map.ofEntries(
+          entry("lbfgs", "L-BFGS"),
+          entry("owlqn", "OWL-QN"),
+          entry("gd", "gradient descent"),
+          entry("gd-line-search", "gradient descent"),
+          entry("svrg", "SVRG"),
+          entry("als", "ALS"),
+          entry("sgd", "SGD"),
+          entry("ftrl", "FTRL"),
+          entry("adam", "Adam"),
+          entry("nesterov", "Nesterov"));
 
   private MethodName() {}
 

@@ -2,6 +2,7 @@ package dev.triptych.report;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.report.RunsFile.Protocol;
@@ -41,9 +42,43 @@ public final class ReportFiles {
    */
   public static void write(Path out, RunsFile runs) throws IOException {
     Files.createDirectories(out);
-    writeWhole(out.resolve(RUNS_JSON), RunsJson.write(runs));
+    writeWhole(out.resolve(RUNS_JSON), json(runs));
     writeWhole(out.resolve(TRACE_CSV), TraceCsv.write(runs));
-    writeWhole(out.resolve(REPORT_HTML), ReportHtml.render(runs));
+    writeWhole(out.resolve(REPORT_HTML), html(runs));
+  }
+
+  /** Returns indented JSON with the verdict on the runs, ending in a line break. */
+  public static String json(RunsFile runs) {
+    ObjectNode root = RunsJson.MAPPER.valueToTree(runs);
+    JsonNode all = root.remove("runs");
+    root.set("verdict", RunsJson.MAPPER.valueToTree(Verdict.of(runs)));
+    root.set("runs", all);
+    return root.toPrettyString() + "\n";
+  }
+
+  /**
+   * Returns each run as one line of JSON, with its label as {@code run} and its {@code conditions}.
+   *
+   * @param areRepetitions whether a mode's first run is named as if it were the only one
+   */
+  public static List<String> jsonLines(RunsFile file, boolean areRepetitions) {
+    List<String> labels =
+        areRepetitions ? Labels.ofRepetitions(file.runs()) : Labels.of(file.runs());
+    List<String> lines = new ArrayList<>();
+    for (RunsFile.Run run : file.runs()) {
+      ObjectNode fields = RunsJson.MAPPER.valueToTree(run);
+      lines.add(
+          fields
+              .put("run", labels.get(lines.size()))
+              .put("conditions", file.conditions(run))
+              .toString());
+    }
+    return lines;
+  }
+
+  /** Returns the whole page. */
+  public static String html(RunsFile runs) {
+    return ReportHtml.page("report.html", ReportHtml.data(runs));
   }
 
   /**

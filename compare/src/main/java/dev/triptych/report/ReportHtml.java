@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * script and Apache ECharts, all read from the class path; the runs, their verdict and labels are
  * embedded as JSON, and the script draws them. Long traces are thinned, and the page says so.
  */
-public final class ReportHtml {
+final class ReportHtml {
   /** In the order in which they use each other. */
   private static final String SCRIPTS =
       "words page curves chart convergence timeline behaviour race summary fits settings start";
@@ -37,11 +37,6 @@ public final class ReportHtml {
   private static final Pattern SLOT = Pattern.compile("\\{\\{(\\w+)}}");
 
   private ReportHtml() {}
-
-  /** The whole page. */
-  public static String render(RunsFile file) {
-    return page("report.html", data(file));
-  }
 
   /** A template with style sheet, chart library, scripts and data put into its slots. */
   static String page(String template, String data) {
@@ -81,7 +76,8 @@ public final class ReportHtml {
   /** A series as the page knows it; see {@link Series}. */
   private record Group(List<Integer> runs, int median, @Nullable EffectiveStep effectiveStep) {}
 
-  private static String data(RunsFile file) {
+  /** Returns what the scripts of {@code report.html} draw. */
+  static String data(RunsFile file) {
     List<Series> all = Series.of(file.runs());
     List<Group> groups =
         all.stream()

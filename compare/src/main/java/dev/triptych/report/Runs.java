@@ -16,16 +16,13 @@ import dev.triptych.report.RunsFile.Span;
 import dev.triptych.report.RunsFile.SpanTotals;
 import dev.triptych.report.RunsFile.Staleness;
 import dev.triptych.report.RunsFile.Worker;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Converts what a trainer returns, and gives runs the names they have in reports. */
+/** Converts what a trainer returns for {@code runs.json}. */
 public final class Runs {
   private Runs() {}
 
@@ -105,82 +102,6 @@ public final class Runs {
   private static Worker worker(WorkerActivity w) {
     return new Worker(
         w.worker(), w.batches(), w.computeSeconds(), w.waitSeconds(), staleness(w.staleness()));
-  }
-
-  /**
-   * A short name for each run, in order: its mode; where a mode occurs more than once also the
-   * first of algorithm, settings and seed that tells its runs apart, or a number if nothing does.
-   */
-  public static List<String> labels(List<Run> runs) {
-    boolean someEven =
-        runs.stream().anyMatch(run -> !run.isYardstick() && !run.slowed().hasStragglers());
-    boolean hasOwnPlans = runs.stream().anyMatch(run -> Question.of(run) == Question.BEST_EFFORT);
-    Function<Run, String> name =
-        run -> name(run) + (hasOwnPlans && run.isExtra() ? ", same optimizer" : "");
-    List<String> labels = new ArrayList<>();
-    for (Run run : runs) {
-      boolean slowed = run.slowed().hasStragglers();
-      List<Run> alike =
-          runs.stream()
-              .filter(other -> name.apply(other).equals(name.apply(run)))
-              .filter(other -> other.slowed().hasStragglers() == slowed)
-              .toList();
-      String label =
-          alike.size() == 1
-              ? name.apply(run)
-              : (name.apply(run) + " " + distinction(run, alike)).strip();
-      labels.add(slowed && someEven ? label + ", slow worker" : label);
-    }
-    return labels;
-  }
-
-  /**
-   * Names the first run of each mode as if it were the only one, and adds the seed to the others.
-   */
-  public static List<String> labelsOfRepetitions(List<Run> runs) {
-    List<Series> all = Series.of(runs);
-    List<String> names = Series.labels(all);
-    String[] labels = new String[runs.size()];
-    for (int s = 0; s < all.size(); s++) {
-      List<Integer> indices = all.get(s).indices();
-      for (int i : indices) {
-        labels[i] = names.get(s) + (i == indices.get(0) ? "" : ", seed " + runs.get(i).seed());
-      }
-    }
-    return List.of(labels);
-  }
-
-  private static String name(Run run) {
-    return run.settings()
-        .getOrDefault(
-            WholeFits.CANDIDATE,
-            run.isModelParallel() ? run.mode() + " model-parallel" : run.mode());
-  }
-
-  private static String distinction(Run run, List<Run> ofMode) {
-    if (tellsApart(ofMode, Run::algorithm)) {
-      return run.algorithm();
-    }
-    String source = run.source();
-    if (source != null && tellsApart(ofMode, other -> other.source())) {
-      return source;
-    }
-    for (Map.Entry<String, String> setting : run.settings().entrySet()) {
-      String key = setting.getKey();
-      if (!Series.OUTCOMES.contains(key)
-          && tellsApart(ofMode, other -> other.settings().getOrDefault(key, ""))) {
-        return key.equals("aggregation")
-            ? setting.getValue().replace("tree", "")
-            : key + " " + setting.getValue();
-      }
-    }
-    return tellsApart(ofMode, Run::seed)
-        ? "seed " + run.seed()
-        : "#" + (1 + IntStream.range(0, ofMode.size()).filter(i -> ofMode.get(i) == run).sum());
-  }
-
-  private static boolean tellsApart(List<Run> runs, Function<Run, @Nullable Object> property) {
-    return runs.stream().map(property).distinct().count() == runs.size();
   }
 
   private static @Nullable Staleness staleness(@Nullable StalenessHistogram histogram) {

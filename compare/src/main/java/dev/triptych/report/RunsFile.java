@@ -110,14 +110,16 @@ public record RunsFile(
      * @param bandwidth bits a second
      * @param latency seconds
      */
-    public static Environment simulated(int workers, double bandwidth, double latency) {
+    public static Environment simulated(
+        int workers, int perHost, double bandwidth, double latency) {
       return new Environment(
-          "%s, %d workers on hosts with %s Mbit/s and %s ms"
+          "%s, %d workers on hosts with %s Mbit/s and %s ms%s"
               .formatted(
                   SIMULATED,
                   workers,
                   Words.significant(bandwidth / 1e6, 3),
-                  Words.significant(latency * 1e3, 3)),
+                  Words.significant(latency * 1e3, 3),
+                  perHost == 1 ? "" : ", " + perHost + " per host"),
           null);
     }
 

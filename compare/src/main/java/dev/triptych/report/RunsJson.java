@@ -23,7 +23,6 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.InvalidInputException;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
@@ -31,8 +30,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@link RunsFile} as JSON text, and back. Stateless and thread-safe. */
-public final class RunsJson {
+/** The mapping between {@link RunsFile} and JSON. Stateless and thread-safe. */
+final class RunsJson {
   static final JsonMapper MAPPER =
       JsonMapper.builder()
           .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
@@ -88,32 +87,14 @@ public final class RunsJson {
     }
   }
 
-  /** Indented JSON with the verdict on the runs, ending in a line break. */
-  public static String write(RunsFile runs) {
-    ObjectNode root = MAPPER.valueToTree(runs);
-    JsonNode all = root.remove("runs");
-    root.set("verdict", MAPPER.valueToTree(Verdict.of(runs)));
-    root.set("runs", all);
-    return root.toPrettyString() + "\n";
-  }
-
-  /** A run on a line of its own, with the fields {@code run}, its label, and {@code conditions}. */
-  public static String line(RunsFile.Run run, String label, String conditions) {
-    return MAPPER
-        .<ObjectNode>valueToTree(run)
-        .put("run", label)
-        .put("conditions", conditions)
-        .toString();
-  }
-
   /**
-   * Reads what {@link #write} wrote, with any fields that others added.
+   * Reads what {@link ReportFiles#json} wrote, with any fields that others added.
    *
    * @param file name for messages
    * @throws InvalidInputException if the text is not JSON, of another schema, or a field is missing
    *     or of the wrong type; names the file and the field
    */
-  public static RunsFile read(String file, String json) {
+  static RunsFile read(String file, String json) {
     try {
       JsonNode root = MAPPER.readTree(json);
       require(root.isObject(), "%s: expected a JSON object, as compare writes it", file);

@@ -130,7 +130,7 @@ record Series(int position, List<Integer> indices, List<Run> runs, int median) {
 
   /** A short name for each. */
   static List<String> labels(List<Series> all) {
-    return Runs.labels(all.stream().map(Series::representative).toList());
+    return Labels.of(all.stream().map(Series::representative).toList());
   }
 
   /** The run that stands for all. */

@@ -9,8 +9,8 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Calibration.Correction;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.report.ReportFiles;
 import dev.triptych.report.RunsFile;
-import dev.triptych.report.RunsJson;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -203,7 +203,7 @@ class CalibrationIT {
   private RunsFile simulate(Costs costs, String options) throws IOException {
     Path file = Files.writeString(folder.resolve("costs.yaml"), CostsFile.text(costs, "a test"));
     Path out = run("simulate --snapshots 4 --costs " + file + " " + options);
-    return RunsJson.read("runs.json", Files.readString(out.resolve("runs.json")));
+    return ReportFiles.read(out);
   }
 
   private Path run(String command) {

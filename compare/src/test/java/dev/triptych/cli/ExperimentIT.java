@@ -9,15 +9,14 @@ import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.Mode;
 import dev.triptych.experiment.ResultSink;
+import dev.triptych.report.ReportFiles;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Slowdown;
-import dev.triptych.report.RunsJson;
 import dev.triptych.report.Verdict;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -175,9 +174,7 @@ class ExperimentIT {
 
   @Test
   void aRunWithoutTheRequestedWeightsFailsTheCommand(@TempDir Path out) throws IOException {
-    RunsFile file =
-        RunsJson.read(
-            "runs.json", Files.readString(Path.of("src/test/resources/runs-schema-3/runs.json")));
+    RunsFile file = ReportFiles.read(Path.of("src/test/resources/runs-schema-3"));
     StringWriter err = new StringWriter();
 
     try (ResultFolder folder = ResultFolder.claim(out.toString(), new SparkConf())) {

@@ -97,7 +97,9 @@ class FilesAndLabelsIT {
     String broken = header.startsWith("label") ? "\"won\nat 20,000\"" : "\"at 20,000\nwon\"";
     write("f.csv", header, 60, i -> layout.formatted(i == 9 ? broken : "w" + i % 4, i % 2));
 
-    assertThat(succeed("train --explain --data @f.csv")).contains("60 examples");
+    assertThat(succeed("train --explain --data @f.csv"))
+        .contains("60 examples")
+        .containsOnlyOnce("Lambda:");
   }
 
   @Test
@@ -277,7 +279,9 @@ class FilesAndLabelsIT {
     write("log.csv", "user,item,shop", 300, stars);
     assertThat(refusal(explain)).contains("shop", "--feedback");
     assertThat(succeed(explain + " --feedback explicit")).containsPattern("Label: +shop");
-    assertThat(succeed(explain + " --feedback implicit")).contains("the rows of a user and item");
+    assertThat(succeed(explain + " --feedback implicit"))
+        .contains("the rows of a user and item")
+        .containsOnlyOnce("Lambda:");
 
     write("log.csv", "", 300, i -> i / 10 + "," + i % 23 + "," + 900 / (1 + i * 7 % 300));
     assertThat(succeed(explain)).contains("the long tail of counts");

@@ -69,10 +69,11 @@ class ConstantLevelTest {
     Path older =
         Files.writeString(
             folder.resolve("older"),
-            RunsJson.write(file(true, .1, null, run("sync", 1, .2, .108))));
+            ReportFiles.json(file(true, .1, null, run("sync", 1, .2, .108))));
     Path newer =
         Files.writeString(
-            folder.resolve("newer"), RunsJson.write(file(true, .1, .105, run("async", 1, .2, .1))));
+            folder.resolve("newer"),
+            ReportFiles.json(file(true, .1, .105, run("async", 1, .2, .1))));
 
     assertThat(level(ReportFiles.merge(Map.of("a", older, "b", newer))))
         .isCloseTo(.109, within(1e-12));

@@ -17,7 +17,7 @@ class HeldOutVerdictTest {
     if (ranking != null) {
       Arrays.stream(runs).forEach(run -> run.setting(Run.RANKED_BY, ranking));
     }
-    return Verdict.of(RunsJson.read("f", RunsJson.write(HandMade.file(null, 0.0, runs))));
+    return Verdict.of(RunsJson.read("f", ReportFiles.json(HandMade.file(null, 0.0, runs))));
   }
 
   @Test

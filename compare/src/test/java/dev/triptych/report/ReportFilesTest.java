@@ -29,7 +29,7 @@ class ReportFilesTest {
     ReportFiles.write(files.get("real"), HandMade.file(null, 0.0, run));
     ReportFiles.write(
         files.get("simulated"),
-        HandMade.file(RunsFile.Environment.simulated(4, 1e9, 0), null, 0.0, run));
+        HandMade.file(RunsFile.Environment.simulated(4, 1, 1e9, 0), null, 0.0, run));
 
     assertThat(Verdict.of(ReportFiles.merge(files)).conditions()).isEqualTo("Times are simulated.");
   }
@@ -167,7 +167,7 @@ class ReportFilesTest {
 
   @Test
   void thePageEmbedsDataThatCannotEndItsScript() {
-    String page = ReportHtml.render(TRAINED);
+    String page = ReportFiles.html(TRAINED);
 
     assertThat(page).contains("generated \\u003c/script>\\u003cb>clicks").doesNotContain("{{");
     assertThat(page.split("</script>", -1)).hasSize(4);

@@ -19,7 +19,7 @@ class RunsJsonTest {
 
   @Test
   void theFieldsAreThoseOfTheContractInItsOrder() throws IOException {
-    JsonNode root = new ObjectMapper().readTree(RunsJson.write(SMALL));
+    JsonNode root = new ObjectMapper().readTree(ReportFiles.json(SMALL));
 
     assertThat(root.fieldNames())
         .toIterable()
@@ -59,7 +59,7 @@ class RunsJsonTest {
 
   @Test
   void nothingIsEverNullOrNaN() {
-    assertThat(RunsJson.write(new TrainedRuns().file()))
+    assertThat(ReportFiles.json(new TrainedRuns().file()))
         .doesNotContain("null")
         .doesNotContain("NaN");
   }
@@ -67,7 +67,7 @@ class RunsJsonTest {
   @Test
   void fieldsOfLaterVersionsAreIgnored() {
     String json =
-        RunsJson.write(SMALL)
+        ReportFiles.json(SMALL)
             .replace("\"problem\" : {", "\"new\" : 1, \"problem\" : { \"newer\" : [],");
 
     assertThat(RunsJson.read("runs.json", json)).isEqualTo(SMALL);
@@ -91,7 +91,7 @@ class RunsJsonTest {
         "\"trace\" : [ | \"trace\" : 3, \"traces\" : [ | runs.json: runs[0].trace: ",
       })
   void whatIsMalformedIsNamedInOneLine(String from, String to, String message) {
-    String json = RunsJson.write(SMALL);
+    String json = ReportFiles.json(SMALL);
     assertThat(json).contains(from);
 
     assertThatThrownBy(
@@ -109,7 +109,7 @@ class RunsJsonTest {
     assertThatThrownBy(() -> RunsJson.read("runs.json", ""))
         .isInstanceOf(InvalidInputException.class)
         .hasMessageContaining("expected a JSON object");
-    assertThatThrownBy(() -> RunsJson.read("runs.json", RunsJson.write(SMALL) + "{}"))
+    assertThatThrownBy(() -> RunsJson.read("runs.json", ReportFiles.json(SMALL) + "{}"))
         .isInstanceOf(InvalidInputException.class);
   }
 

@@ -72,7 +72,7 @@ class RunsTest {
                 Runs.of(training(0.4, 0).withPlan(plan), null, Map.of(), null, null, null),
                 Runs.of(training(0.4, 0), null, Map.of(), null, null, null)));
 
-    RunsFile read = RunsJson.read("runs.json", RunsJson.write(file));
+    RunsFile read = RunsJson.read("runs.json", ReportFiles.json(file));
 
     assertThat(read).isEqualTo(file);
     assertThat(read.runs()).extracting(Run::plan).containsExactly(decisions, List.of());
@@ -98,7 +98,7 @@ class RunsTest {
   }
 
   private static List<String> labels(HandMade... runs) {
-    return Runs.labels(List.of(runs).stream().map(HandMade::build).toList());
+    return Labels.of(List.of(runs).stream().map(HandMade::build).toList());
   }
 
   private static TrainingRun training(double lastObjective, long bytes) {

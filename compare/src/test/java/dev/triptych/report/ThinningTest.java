@@ -53,7 +53,7 @@ class ThinningTest {
             HandMade.run("sync", 1.23456789, objectives),
             HandMade.run("async", 1.23456789, objectives));
 
-    String page = ReportHtml.render(file);
+    String page = ReportFiles.html(file);
 
     assertThat(page.length()).isLessThan(5_000_000);
     assertThat(page).containsPattern("\"pointsPerRun\":\\d+");

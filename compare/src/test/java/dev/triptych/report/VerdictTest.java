@@ -266,7 +266,7 @@ class VerdictTest {
     RunsFile limited =
         new RunsFile(2, null, null, runs.problem(), runs.data(), protocol, runs.runs(), null);
 
-    assertThat(String.join("\n", Verdict.of(RunsJson.read("f", RunsJson.write(limited))).lines()))
+    assertThat(String.join("\n", Verdict.of(RunsJson.read("f", ReportFiles.json(limited))).lines()))
         .contains(
             "a sample: about 10 of 99 rows",
             "limit of 5 min ended the comparison before",

@@ -17,7 +17,7 @@ class WholeFitsFileTest {
   void aSavedFileKeepsItsFitsAndItsAdvice() {
     RunsFile file = ReportFiles.read(SAVED);
 
-    assertThat(RunsJson.read("again", RunsJson.write(file))).isEqualTo(file);
+    assertThat(RunsJson.read("again", ReportFiles.json(file))).isEqualTo(file);
     assertThat(Verdict.of(file).lines())
         .contains(
             "Use sync: its whole fit took 680 ms, versus 1.3 s for gossip.",

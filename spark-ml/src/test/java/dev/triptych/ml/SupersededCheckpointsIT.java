@@ -102,7 +102,9 @@ class SupersededCheckpointsIT {
   void theContinuedRunResumesExactlyAndKeepsTheOldFiles(String mode) throws IOException {
     FMClassifier machine = machine(mode).setEpochs(40).setResumeFrom(copyOf("fm-" + mode));
     machine.setCheckpointDir(folder.toString()).setCheckpointSeconds(1e-9);
-    assertThat(machine.explain(DATA)).containsPattern("Start: +the weights after \\d");
+    assertThat(machine.explain(DATA))
+        .containsPattern("Start: +the weights after \\d")
+        .contains("none (the earlier epochs trained on all rows)");
     TrainingRun continued = RunSummary.of(machine.fit(DATA)).run();
     assertThat(last(continued).epochs()).isCloseTo(40, within(0.4));
     Path fixture = RELEASED.resolve("fm-" + mode);
