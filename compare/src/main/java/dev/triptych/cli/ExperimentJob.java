@@ -70,7 +70,11 @@ record ExperimentJob(Subcommand command, TrainingOptions options, Experiment exp
       try (LoadedProblem loaded = ConsoleProgress.load(runner, experiment)) {
         command.print(loaded);
         command.out().println();
-        Decision.text(runner.explain(experiment, loaded)).lines().forEach(command.out()::println);
+        // The notes already have what was chosen while loading.
+        Decision.text(runner.explain(experiment, loaded))
+            .lines()
+            .filter(line -> !loaded.notes().lines().contains(line))
+            .forEach(command.out()::println);
         return ExitStatus.OK;
       }
     }

@@ -97,9 +97,7 @@ class FilesAndLabelsIT {
     String broken = header.startsWith("label") ? "\"won\nat 20,000\"" : "\"at 20,000\nwon\"";
     write("f.csv", header, 60, i -> layout.formatted(i == 9 ? broken : "w" + i % 4, i % 2));
 
-    assertThat(succeed("train --explain --data @f.csv"))
-        .contains("60 examples")
-        .containsOnlyOnce("Lambda:");
+    assertThat(succeed("train --explain --data @f.csv")).contains("60 examples");
   }
 
   @Test
@@ -185,7 +183,9 @@ class FilesAndLabelsIT {
         .contains("row 3", "--categorical-columns label", "--missing-values NA");
     assertThat(succeed(train + " --explain --missing-values NA"))
         .contains("40 examples", "2 classes");
-    assertThat(succeed("train --explain --data @f.csv")).contains("40 examples", "40 rows of");
+    assertThat(succeed("train --explain --data @f.csv"))
+        .contains("40 examples", "40 rows of")
+        .containsOnlyOnce("Lambda:");
     assertThat(succeed(train + " --categorical-columns label --out @m"))
         .contains("60 examples", "3 classes", "20 rows of");
     assertThat(succeed("predict --model @m --data @f.csv --out @p.csv")).contains("accuracy 1");
@@ -279,9 +279,7 @@ class FilesAndLabelsIT {
     write("log.csv", "user,item,shop", 300, stars);
     assertThat(refusal(explain)).contains("shop", "--feedback");
     assertThat(succeed(explain + " --feedback explicit")).containsPattern("Label: +shop");
-    assertThat(succeed(explain + " --feedback implicit"))
-        .contains("the rows of a user and item")
-        .containsOnlyOnce("Lambda:");
+    assertThat(succeed(explain + " --feedback implicit")).contains("the rows of a user and item");
 
     write("log.csv", "", 300, i -> i / 10 + "," + i % 23 + "," + 900 / (1 + i * 7 % 300));
     assertThat(succeed(explain)).contains("the long tail of counts");

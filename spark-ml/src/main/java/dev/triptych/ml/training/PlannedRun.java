@@ -87,7 +87,10 @@ public final class PlannedRun implements Training {
 
   @Override
   public List<Decision> decisions() {
-    List<Decision> lines = memory.addTo(ListUtils.union(earlier, plan.decisions()));
+    List<Decision> lines =
+        memory.addTo(ListUtils.union(earlier, plan.decisions())).stream()
+            .map(saved::explain)
+            .toList();
     if (saved.start() != null) {
       String start =
           String.format(Locale.ROOT, "the weights after %.1f epochs", saved.earlierEpochs());

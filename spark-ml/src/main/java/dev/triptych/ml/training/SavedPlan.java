@@ -10,10 +10,12 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
+import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.ml.stored.LegacyCheckpoints;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
@@ -117,6 +119,14 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
         ? given.with(
             given.method(), given.generalization().fixed(manifest.containsKey(WEIGHT_DECAY)))
         : given;
+  }
+
+  /** Gives the reason for a {@linkplain #restrict restriction}, which the user has not set. */
+  Decision explain(Decision line) {
+    return manifest.containsKey(EARLIER_EPOCHS)
+            && line.equals(new Decision("Validation", "none", Choice.SET))
+        ? new Decision(line.topic(), line.value(), "the earlier epochs trained on all rows")
+        : line;
   }
 
   /** A resumed run holds out the rows that its checkpoint held out. */
