@@ -6,15 +6,13 @@ import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
+import dev.triptych.spark.checkpoint.TrainerCheckpoints;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.files.UrlPasswords;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -24,10 +22,8 @@ import org.slf4j.LoggerFactory;
  * estimator.
  */
 public final class AlternatingCheckpoints {
-  private final @Nullable Checkpoints saving;
-  private final @Nullable String resumeFrom;
-  private final Configuration conf;
-  private final Map<String, String> fingerprint = new LinkedHashMap<>();
+  private final TrainerCheckpoints files;
+
   private final CheckpointSchedule schedule;
 
   /**
@@ -43,17 +39,33 @@ public final class AlternatingCheckpoints {
       Supplier<TrainingData> byUser,
       long seed,
       SparkContext spark) {
-    this.saving = saving;
-    this.resumeFrom = resumeFrom;
-    this.conf = HadoopConf.of(spark);
     this.schedule = new CheckpointSchedule(saving, 0, System.nanoTime());
-    if (saving != null || resumeFrom != null) {
-      fingerprint.put("sync-algorithm", AlternatingTrainer.NAME);
-      fingerprint.put("model", ItemFactors.NAME);
-      fingerprint.put("seed", String.valueOf(seed));
-      fingerprint.put("data", Fingerprint.ofRows(byUser.get(), true));
-      fingerprint.putAll(plan.fingerprint());
+    boolean isMissing = resumeFrom != null && !existIn(resumeFrom, spark);
+    if (resumeFrom != null && isMissing) {
+      LoggerFactory.getLogger(AlternatingCheckpoints.class)
+          .warn(
+              "no checkpoint in {} yet; starting from the beginning",
+              UrlPasswords.hidden(SyncSettings.checkpointFolder(resumeFrom)));
     }
+    this.files =
+        new TrainerCheckpoints(
+            spark,
+            saving,
+            isMissing ? null : resumeFrom,
+            SyncSettings::checkpointFolder,
+            "model",
+            () -> fingerprint(plan, byUser.get(), seed));
+  }
+
+  private static Map<String, String> fingerprint(
+      AlternatingPlan plan, TrainingData byUser, long seed) {
+    Map<String, String> words = new LinkedHashMap<>();
+    words.put("sync-algorithm", AlternatingTrainer.NAME);
+    words.put("model", ItemFactors.NAME);
+    words.put("seed", String.valueOf(seed));
+    words.put("data", Fingerprint.ofRows(byUser, true));
+    words.putAll(plan.fingerprint());
+    return words;
   }
 
   /** Returns true if a run that resumes from this directory would continue a checkpoint. */
@@ -62,42 +74,19 @@ public final class AlternatingCheckpoints {
     return !CheckpointDirectory.at(Setting.RESUME, folder, "model", HadoopConf.of(spark)).isEmpty();
   }
 
-  private CheckpointDirectory open(Setting option, String path) {
-    return CheckpointDirectory.at(option, SyncSettings.checkpointFolder(path), "model", conf);
-  }
-
   /** Returns a new state if there is no checkpoint yet. */
   AlternatingState read(int numCandidates, int maxWeights) {
-    if (resumeFrom == null) {
-      return new AlternatingState();
-    }
-    CheckpointDirectory directory = open(Setting.RESUME, resumeFrom);
-    if (directory.isEmpty()) {
-      LoggerFactory.getLogger(AlternatingCheckpoints.class)
-          .warn(
-              "no checkpoint in {} yet; starting from the beginning",
-              UrlPasswords.hidden(SyncSettings.checkpointFolder(resumeFrom)));
-      return new AlternatingState();
-    }
-    CheckpointDirectory.Saved saved = directory.newest(fingerprint);
-    try (InputStream in = saved.open(0)) {
-      return AlternatingState.read(in, numCandidates, maxWeights);
-    } catch (IOException e) {
-      throw saved.unreadable(e);
-    }
+    CheckpointDirectory.Saved saved = files.latest();
+    return saved == null
+        ? new AlternatingState()
+        : saved.read(0, in -> AlternatingState.read(in, numCandidates, maxWeights));
   }
 
   /** Writes the state if that is due; a failure is logged and does not end the run. */
   void offer(AlternatingState state, long numRatings) {
-    if (saving == null || !schedule.isDue(state.last().epochs(), System.nanoTime())) {
-      return;
+    if (schedule.isDue(state.last().epochs(), System.nanoTime())) {
+      schedule.saved(state.last().epochs(), System.nanoTime());
+      files.write(state.last().updates() * numRatings, 1, (part, out) -> state.write(out), null);
     }
-    schedule.saved(state.last().epochs(), System.nanoTime());
-    open(Setting.CHECKPOINT_DIR, saving.directory())
-        .write(
-            state.last().updates() * numRatings,
-            saving.manifest(fingerprint),
-            1,
-            (part, out) -> state.write(out));
   }
 }

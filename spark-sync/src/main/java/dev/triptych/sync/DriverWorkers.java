@@ -29,6 +29,7 @@ abstract class DriverWorkers extends ObservedWorkers {
   private final Objective objective;
   private final SnapshotSchedule<Snapshot> snapshots;
   private final SyncCheckpoints checkpoints;
+  private final CheckpointSchedule schedule;
   private final @Nullable RecoveryPoint from;
   private long keptUpdates = -1;
   private long schedulingNanos;
@@ -43,6 +44,7 @@ abstract class DriverWorkers extends ObservedWorkers {
     this.snapshots =
         new SnapshotSchedule<>(plan.snapshotInterval(0), run.maxSnapshots(plan.numParameters()));
     this.checkpoints = new SyncCheckpoints(plan, data, progress.validator());
+    this.schedule = new CheckpointSchedule(plan.settings().checkpoints(), 0, 0);
     this.from = checkpoints.read();
   }
 
@@ -58,7 +60,7 @@ abstract class DriverWorkers extends ObservedWorkers {
 
   final TrainingRun train() {
     timeline.advance(from == null ? 0 : from.progress().seconds());
-    checkpoints.schedule.saved(from == null ? 0 : from.progress().epochs(), now());
+    schedule.saved(from == null ? 0 : from.progress().epochs(), now());
     double before = timeline.seconds();
     Algorithm.Outcome outcome = train(plan.initialWeights(), from);
     TracePoint last = trace.get(outcome.updates());
@@ -69,7 +71,7 @@ abstract class DriverWorkers extends ObservedWorkers {
 
     double seconds = timeline.seconds() - before;
     SyncReport report = new SyncReport(plan.settings(), data);
-    checkpoints.describe(report);
+    checkpoints.files.describe(report.settings);
     // The two parts of the time that a timeline of Spark jobs shows as communication.
     report.counters.put("schedulingMicros", schedulingNanos / 1000);
     report.counters.put("driverMicros", Math.max(0, Math.round(seconds * 1e6) - sumNanos / 1000));
@@ -119,13 +121,13 @@ abstract class DriverWorkers extends ObservedWorkers {
 
   @Override
   public final void offer(long updates, double epochs, Supplier<List<double[]>> vectors) {
-    if (checkpoints.schedule.isDue(epochs, now())) {
+    if (schedule.isDue(epochs, now())) {
       timeline.pause(now());
       evaluateSnapshots();
       Progress at = new Progress(updates, timeline.seconds(), epochs, timeline.bytes);
       checkpoints.write(
           epochs, new RecoveryPoint(at, List.copyOf(trace.values()), vectors.get()).encode());
-      checkpoints.schedule.saved(epochs, now());
+      schedule.saved(epochs, now());
       timeline.resume(now());
     }
   }

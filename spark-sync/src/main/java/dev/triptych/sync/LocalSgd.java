@@ -15,8 +15,7 @@ import java.util.List;
  * it is mini-batch SGD.
  */
 final class LocalSgd extends SynchronousTraining {
-  private final Workers workers;
-  private final MiniBatches batches;
+
   private final int localSteps;
   // Weights, then the optimizer's vectors.
   private double[] averages = new double[0];
@@ -27,8 +26,7 @@ final class LocalSgd extends SynchronousTraining {
    */
   LocalSgd(Workers workers, MiniBatches batches, int localSteps) {
     super(workers, batches);
-    this.workers = workers;
-    this.batches = batches;
+
     this.localSteps = localSteps;
   }
 

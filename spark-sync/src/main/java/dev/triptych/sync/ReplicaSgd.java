@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * be saved.
  */
 final class ReplicaSgd extends AveragedSgd {
-  private final Workers workers;
-  private final MiniBatches batches;
+
   private final int numSums;
   private final int roundsPerState;
   private final Rounds rounds;
@@ -45,8 +44,7 @@ final class ReplicaSgd extends AveragedSgd {
    */
   ReplicaSgd(Workers workers, MiniBatches batches, boolean keepsReplicas) {
     super(workers, batches);
-    this.workers = workers;
-    this.batches = batches;
+
     Model model = batches.objective().model();
     this.numSums = ModelFamily.of(model).hasLocalOptimizerState() ? model.numParameters() : 0;
     this.roundsPerState = keepsReplicas && numSums > 0 ? ReplicaPlan.EXCHANGES_PER_STATE : 1;

@@ -174,7 +174,7 @@ final class StayingTasks {
       TrainingRun.Participants participants = participants(follow(job, workers, task), job, report);
       Ending ending = Objects.requireNonNull(job.ending);
       progressed(ending.trace().get(ending.trace().size() - 1).epochs());
-      checkpoints.describe(report);
+      checkpoints.files.describe(report.settings);
       if (numRestarts > 0) {
         report.settings.put("restarts", String.valueOf(numRestarts));
       }

@@ -15,8 +15,6 @@ import java.util.List;
 final class Svrg extends SynchronousTraining {
   private static final double EPOCHS_PER_ANCHOR = 2;
 
-  private final Workers workers;
-  private final MiniBatches batches;
   private final MiniBatches all;
   private final long stepsPerAnchor;
   private double[] anchor = new double[0];
@@ -28,8 +26,7 @@ final class Svrg extends SynchronousTraining {
    */
   Svrg(Workers workers, MiniBatches batches, MiniBatches all) {
     super(workers, batches);
-    this.workers = workers;
-    this.batches = batches;
+
     this.all = all;
     this.stepsPerAnchor = Math.max(1, Math.round(EPOCHS_PER_ANCHOR / batches.epochsPerStep()));
   }

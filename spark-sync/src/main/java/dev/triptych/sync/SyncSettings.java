@@ -50,7 +50,7 @@ public record SyncSettings(
    */
   public SyncSettings {
     check(algorithm, aggregation, backupWorkers, run.numWorkers(), run.batchSize());
-    require(localSteps >= 1, "--local-steps: expected at least 1, got %s", localSteps);
+    require(localSteps >= 1, "%s: expected at least 1, got %s", Setting.LOCAL_STEPS, localSteps);
     if (localPasses > 0 && !run.optimizer().averages()) {
       throw new IllegalArgumentException(run.optimizer().name() + " does not average its weights");
     }
@@ -78,21 +78,23 @@ public record SyncSettings(
         Setting.SYNC_ALGORITHM,
         algorithm.optionName(),
         algorithm.searchesLines() ? "tree and all-reduce" : "tree");
-    if (backupWorkers < 0 || backupWorkers >= numWorkers) {
-      throw new InvalidInputException(
-          "--backup-workers: expected fewer than the %d workers, got %d"
-              .formatted(numWorkers, backupWorkers));
-    }
-    if (backupWorkers > 0 && aggregation == Aggregation.TREE) {
-      throw new InvalidInputException(
-          "--backup-workers: a Spark stage waits for its slowest task; choose --aggregation"
-              + " reduce-scatter or all-reduce");
-    }
-    if (backupWorkers > 0 && (algorithm != Algorithm.SGD || batchSize == 0)) {
-      throw new InvalidInputException(
-          "--backup-workers: only mini-batches can be dropped;"
-              + " choose --sync-algorithm sgd and a --batch above 0");
-    }
+    require(
+        backupWorkers >= 0 && backupWorkers < numWorkers,
+        "%s: expected fewer than the %d workers, got %d",
+        Setting.BACKUP_WORKERS,
+        numWorkers,
+        backupWorkers);
+    require(
+        backupWorkers == 0 || aggregation != Aggregation.TREE,
+        "%s: a Spark stage waits for its slowest task; choose %s reduce-scatter or all-reduce",
+        Setting.BACKUP_WORKERS,
+        Setting.AGGREGATION);
+    require(
+        backupWorkers == 0 || (algorithm == Algorithm.SGD && batchSize != 0),
+        "%s: only mini-batches can be dropped; choose %s sgd and a %s above 0",
+        Setting.BACKUP_WORKERS,
+        Setting.SYNC_ALGORITHM,
+        Setting.BATCH);
   }
 
   /** With MLlib's tolerance. */
@@ -155,39 +157,6 @@ public record SyncSettings(
         stop,
         saving,
         resumingFrom,
-        planned);
-  }
-
-  /** Returns the same with what a plan decides about the algorithm. */
-  public SyncSettings withPlan(
-      Algorithm other, int passes, StopRule rule, @Nullable LbfgsPlan start) {
-    return new SyncSettings(
-        run,
-        other,
-        aggregation,
-        weightsWanted,
-        backupWorkers,
-        localSteps,
-        passes,
-        rule,
-        checkpoints,
-        resumeFrom,
-        start);
-  }
-
-  /** Returns the same with the backup workers of {@code sgd} and the steps of {@code local-sgd}. */
-  public SyncSettings withSteps(int numBackupWorkers, int numLocalSteps) {
-    return new SyncSettings(
-        run,
-        algorithm,
-        aggregation,
-        weightsWanted,
-        numBackupWorkers,
-        numLocalSteps,
-        localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
         planned);
   }
 

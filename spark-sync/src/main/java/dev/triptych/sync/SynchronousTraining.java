@@ -25,8 +25,8 @@ import java.util.List;
 class SynchronousTraining implements Algorithm {
   private static final double ROUNDING = 1e-9;
 
-  private final Workers workers;
-  private final MiniBatches batches;
+  final Workers workers;
+  final MiniBatches batches;
   final SlicedOptimizer optimizer;
   private long steps;
 

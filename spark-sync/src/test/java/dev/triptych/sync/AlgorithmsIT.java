@@ -77,7 +77,7 @@ class AlgorithmsIT {
     for (Optimizer optimizer : List.of(new Sgd(), new Momentum(0.9), new Adam(0.9, 0.999))) {
       RunSettings run = settings(6, 20, 0.1, optimizer);
       TrainingRun trained =
-          train(new SyncSettings(run, Algorithm.LOCAL_SGD).withSteps(0, localSteps));
+          train(TestSettings.withSteps(new SyncSettings(run, Algorithm.LOCAL_SGD), 0, localSteps));
       assertThat(trained.updates()).isEqualTo(12);
       assertThat(trained.batches()).isEqualTo(12 * localSteps * WORKERS);
       assertThat(trained.collectedWeights())

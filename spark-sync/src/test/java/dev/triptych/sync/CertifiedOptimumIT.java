@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.AdaGrad;
@@ -58,9 +57,8 @@ class CertifiedOptimumIT {
             .train(
                 objective,
                 DATA,
-                new SyncSettings(run, Algorithm.LBFGS, 0)
-                    .with(aggregation)
-                    .withPlan(Algorithm.LBFGS, 3, new StopRule(Integer.MAX_VALUE, 0), null),
+                TestSettings.withLocalPasses(
+                    new SyncSettings(run, Algorithm.LBFGS, 0).with(aggregation), 3),
                 ProgressListener.SILENT);
 
     double start = trained.trace().get(0).objective();
@@ -82,9 +80,8 @@ class CertifiedOptimumIT {
             .train(
                 objective,
                 DATA,
-                new SyncSettings(toTarget, Algorithm.LBFGS, 0)
-                    .with(aggregation)
-                    .withPlan(Algorithm.LBFGS, 3, new StopRule(Integer.MAX_VALUE, 0), null),
+                TestSettings.withLocalPasses(
+                    new SyncSettings(toTarget, Algorithm.LBFGS, 0).with(aggregation), 3),
                 ProgressListener.SILENT);
     assertThat(trained.stopReason()).isEqualTo(StopReason.TARGET_REACHED);
     long stepsPerPass = Math.round(1 / DATA.epochsPerStep(run.batchSize()));

@@ -121,7 +121,8 @@ class CollectiveIT {
             slow,
             Duration.ofSeconds(30));
     SyncSettings settings =
-        new SyncSettings(run, SyncSettings.Algorithm.SGD).with(aggregation).withSteps(1, 1);
+        TestSettings.withSteps(
+            new SyncSettings(run, SyncSettings.Algorithm.SGD).with(aggregation), 1, 1);
     TrainingRun trained = train(objective(new LogisticLoss()), same, settings);
 
     RunSettings all = run.with(Budget.of(10, 4)).with(Stragglers.none());
@@ -140,9 +141,11 @@ class CollectiveIT {
   void aWorkerThatThrowsIsNoSlowWorker() {
     Optimizer optimizer = Optimizers.byName("sgd").orElseThrow();
     SyncSettings settings =
-        settings(optimizer, 40, 0.1, null, Duration.ofSeconds(100))
-            .with(Aggregation.ALL_REDUCE)
-            .withSteps(1, 1);
+        TestSettings.withSteps(
+            settings(optimizer, 40, 0.1, null, Duration.ofSeconds(100))
+                .with(Aggregation.ALL_REDUCE),
+            1,
+            1);
     assertThatThrownBy(() -> train(objective(new FailingLoss()), settings))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("no derivative at 5");

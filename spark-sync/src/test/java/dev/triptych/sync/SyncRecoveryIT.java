@@ -107,7 +107,7 @@ class SyncRecoveryIT {
 
   @Test
   void aRunWithBackupWorkersResumes() {
-    SyncSettings settings = sgd(Aggregation.ALL_REDUCE).withSteps(1, 1);
+    SyncSettings settings = TestSettings.withSteps(sgd(Aggregation.ALL_REDUCE), 1, 1);
     TrainingRun whole = train(settings.withDurability(every(5), null));
 
     TrainingRun resumed = train(settings.withDurability(null, folder.toString()));

@@ -91,6 +91,11 @@ public record Layout(
     return replicas == null ? workers.value() : replicas.count().value();
   }
 
+  /** Returns the number of replicas that need an executor, which is 0 for workers. */
+  public int numReplicas() {
+    return replicas == null ? 0 : replicas.count().value();
+  }
+
   /** Returns true if a measured link between the executors can change this layout. */
   public boolean dependsOnNetwork() {
     return replicas != null && replicas.dependOnNetwork();

@@ -6,13 +6,13 @@ import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Answer.ShardCut;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardStatus;
-import dev.triptych.core.Setting;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
+import dev.triptych.spark.checkpoint.TrainerCheckpoints;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.files.HadoopConf;
 import java.io.EOFException;
@@ -22,6 +22,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -47,40 +48,38 @@ final class Checkpointer implements AutoCloseable {
   /** The key of a checkpoint whose shards hold an {@link Interleaving} of the weights. */
   private static final String INTERLEAVED = "interleaved";
 
-  private final SparkContext spark;
   private final DriverClient client;
   private final int numShards;
   private final long numRows;
   private final Duration maxWait;
-  private final Durability durability;
-  private final Map<String, String> fingerprint;
+  private final @Nullable Checkpoints saving;
+  final TrainerCheckpoints files;
   private final CheckpointDirectory.@Nullable Saved saved;
   private final ScheduledExecutorService timer =
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-checkpoints");
-  private @Nullable Target target;
-  private volatile int numWritten;
 
   // These belong to the timer's thread, once it has started.
   private long lastSave;
   private long lastExamples;
   private long number;
 
-  private record Target(Checkpoints settings, CheckpointDirectory directory) {}
-
   /** Finds the checkpoint to resume from. Reads all data once if the run is saved or resumed. */
   Checkpointer(Objective objective, TrainingData data, AsyncSettings settings, RunServers servers) {
-    spark = data.blocks().context();
+
     client = servers.client();
     numShards = settings.placement().shards();
     numRows = data.numRows();
     maxWait = settings.run().maxWait();
-    durability = settings.durability();
-    String from = durability.resumeFrom();
-    fingerprint =
-        durability.checkpoints() == null && from == null
-            ? Map.of()
-            : fingerprint(objective, data, settings, servers.location().order() != null);
-    saved = from == null ? null : directory(Setting.RESUME, from, spark).newest(fingerprint);
+    saving = settings.durability().checkpoints();
+    files =
+        new TrainerCheckpoints(
+            data.blocks().context(),
+            saving,
+            settings.durability().resumeFrom(),
+            directory -> directory,
+            "shard",
+            () -> fingerprint(objective, data, settings, servers.location().order() != null));
+    saved = files.latest();
   }
 
   /** Returns the order of the weights on the shards, which a checkpoint fixes. */
@@ -109,17 +108,8 @@ final class Checkpointer implements AutoCloseable {
     return words;
   }
 
-  private static CheckpointDirectory directory(Setting option, String path, SparkContext spark) {
-    return CheckpointDirectory.at(option, path, "shard", HadoopConf.of(spark));
-  }
-
   long examplesBefore() {
     return saved == null ? 0 : saved.manifest().examples();
-  }
-
-  /** Returns the directory with this run's latest state, or null if there is none. */
-  @Nullable String latest() {
-    return target != null && numWritten > 0 ? target.settings.directory() : durability.resumeFrom();
   }
 
   /** Opens the shards with their saved states, in term 1. Returns false if there are none. */
@@ -155,16 +145,12 @@ final class Checkpointer implements AutoCloseable {
 
   /** Begins to save the open shards, if the settings ask for checkpoints. */
   void start() {
-    Checkpoints settings = durability.checkpoints();
-    if (settings != null) {
-      Target to =
-          new Target(settings, directory(Setting.CHECKPOINT_DIR, settings.directory(), spark));
-      target = to;
+    if (saving != null) {
       lastSave = System.nanoTime();
       lastExamples = examplesBefore();
       var unused =
           timer.scheduleWithFixedDelay(
-              () -> saveIfDue(to, false), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+              () -> saveIfDue(false), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -173,32 +159,22 @@ final class Checkpointer implements AutoCloseable {
    * looks.
    */
   void catchUp() throws InterruptedException {
-    Target to = target;
+
     try {
-      if (to != null && numWritten == 0) {
-        timer.submit(() -> saveIfDue(to, true)).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
+      if (saving != null && files.numWritten() == 0) {
+        timer.submit(() -> saveIfDue(true)).get(maxWait.toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (ExecutionException | TimeoutException e) {
       LOG.warn("a checkpoint could not be written: {}", e.toString());
     }
   }
 
-  /** Adds the checkpoints to the settings of a finished run. */
-  void describe(Map<String, String> words) {
-    if (target != null) {
-      words.put("checkpoints", String.valueOf(numWritten));
-    }
-    if (saved != null) {
-      words.put("resumed", "yes");
-    }
-  }
-
-  private void saveIfDue(Target to, boolean haveWorkersEnded) {
+  private void saveIfDue(boolean haveWorkersEnded) {
     try {
-      if (isDue(to.settings)) {
+      if (isDue(Objects.requireNonNull(saving))) {
         lastSave = System.nanoTime();
         number++;
-        save(to, haveWorkersEnded);
+        save(haveWorkersEnded);
       }
     } catch (RuntimeException e) { // a file system's too: the next checkpoint is tried again
       if (!timer.isShutdown()) {
@@ -219,7 +195,7 @@ final class Checkpointer implements AutoCloseable {
         >= settings.everyEpochs();
   }
 
-  private void save(Target to, boolean haveWorkersEnded) throws InterruptedException {
+  private void save(boolean haveWorkersEnded) throws InterruptedException {
     long start = System.nanoTime();
     long examples;
     List<Answer.Frozen> frozen;
@@ -237,15 +213,11 @@ final class Checkpointer implements AutoCloseable {
     }
     lastExamples = examples;
     long stoodStill = System.nanoTime() - start;
-    if (to.directory.write(
-        examples,
-        to.settings.manifest(fingerprint),
-        numShards,
-        (shard, out) -> fetch(shard, frozen.get(shard).total(), out))) {
-      numWritten++;
+    if (files.write(
+        examples, numShards, (shard, out) -> fetch(shard, frozen.get(shard).total(), out), null)) {
       LOG.info(
           "checkpoint {} after {} epochs; workers paused for {} ms",
-          numWritten,
+          files.numWritten(),
           (double) examples / numRows,
           TimeUnit.NANOSECONDS.toMillis(stoodStill));
     }

@@ -67,7 +67,7 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
 
   /** Returns where a run that has lost a shard continues, or null for the beginning. */
   @Nullable String latestCheckpoint() {
-    return checkpointer.latest();
+    return checkpointer.files.latestDirectory();
   }
 
   @Override
@@ -227,7 +227,7 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
   void describe(Map<String, String> words) throws InterruptedException {
     super.describe(words);
     servers.describe(words);
-    checkpointer.describe(words);
+    checkpointer.files.describe(words);
     long bytes = 0;
     long plain = 0;
     for (ShardStatus shard : status()) {

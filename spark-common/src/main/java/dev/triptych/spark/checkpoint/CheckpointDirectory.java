@@ -5,10 +5,12 @@ import dev.triptych.core.Setting;
 import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.spark.checkpoint.SharedParts.StagedPart;
 import dev.triptych.spark.files.UrlPasswords;
+import java.io.BufferedInputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,8 +107,7 @@ public final class CheckpointDirectory {
    *
    * @return whether it was written
    */
-  public boolean write(
-      long examples, Map<String, String> fingerprint, int numParts, StateSource source) {
+  boolean write(long examples, Map<String, String> fingerprint, int numParts, StateSource source) {
     return write(examples, fingerprint, numParts, source, null);
   }
 
@@ -115,7 +116,7 @@ public final class CheckpointDirectory {
    *
    * @param source provides the parts that the tasks did not write, one at a time
    */
-  public boolean write(
+  boolean write(
       long examples,
       Map<String, String> fingerprint,
       int numParts,
@@ -363,6 +364,15 @@ public final class CheckpointDirectory {
     /** Returns the error for a state that cannot be read or decoded. */
     public InvalidInputException unreadable(Exception cause) {
       return failure(directory.option, path, cause);
+    }
+
+    /** Decodes a part, and reports a failure as bad input. */
+    public <T> T read(int k, SharedParts.PartReader<T> reader) {
+      try (InputStream in = new BufferedInputStream(open(k))) {
+        return reader.read(in);
+      } catch (IOException | UncheckedIOException e) {
+        throw unreadable(e);
+      }
     }
 
     /** The state of a part. */

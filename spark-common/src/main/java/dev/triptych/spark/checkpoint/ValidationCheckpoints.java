@@ -7,7 +7,6 @@ import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.training.EarlyStopping.Check;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -72,21 +71,20 @@ public final class ValidationCheckpoints {
     if (directory.isEmpty()) {
       return null;
     }
-    CheckpointDirectory.Saved saved = directory.newest(fingerprint(numParameters));
-    try (InputStream file = new BufferedInputStream(saved.open(0))) {
-      StateReader in = new StateReader(file);
-      Phase phase = in.readBoolean() ? Phase.REFINEMENT : Phase.MAIN;
-      List<Check> checks = new ArrayList<>();
-      for (int left = in.readCount(MAX_CHECKS); left > 0; left--) {
-        Progress at = new Progress(in.readLong(), in.readDouble(), in.readDouble(), in.readLong());
-        checks.add(new Check(at, new Validation(in.readDouble(), in.readDouble())));
-      }
-      State state =
-          new State(phase, checks, in.readDouble(), in.readLong(), in.readVector(numParameters));
-      in.finish();
-      return state;
-    } catch (IOException e) {
-      throw saved.unreadable(e);
+    return directory.newest(fingerprint(numParameters)).read(0, in -> read(in, numParameters));
+  }
+
+  private static State read(InputStream file, int numParameters) throws IOException {
+    StateReader in = new StateReader(file);
+    Phase phase = in.readBoolean() ? Phase.REFINEMENT : Phase.MAIN;
+    List<Check> checks = new ArrayList<>();
+    for (int left = in.readCount(MAX_CHECKS); left > 0; left--) {
+      Progress at = new Progress(in.readLong(), in.readDouble(), in.readDouble(), in.readLong());
+      checks.add(new Check(at, new Validation(in.readDouble(), in.readDouble())));
     }
+    State state =
+        new State(phase, checks, in.readDouble(), in.readLong(), in.readVector(numParameters));
+    in.finish();
+    return state;
   }
 }

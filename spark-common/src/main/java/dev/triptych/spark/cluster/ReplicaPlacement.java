@@ -1,11 +1,14 @@
 package dev.triptych.spark.cluster;
 
+import dev.triptych.spark.rdd.Placement;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.spark.api.java.JavaRDD;
 
 /**
  * The executors of the fit on this thread. Concurrent fits spread over the cluster. Successive fits
@@ -21,6 +24,25 @@ public final class ReplicaPlacement implements AutoCloseable {
     synchronized (RUNNING) {
       isOutermost = RUNNING.putIfAbsent(Thread.currentThread(), new ArrayList<>()) == null;
     }
+  }
+
+  /**
+   * Returns the same RDD, with an equal run of consecutive partitions on each replica's executor.
+   *
+   * @param count 0 to leave the placement to Spark
+   */
+  public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, int count) {
+    List<String> executors =
+        count == 0 ? List.of() : choose(TaskSlots.executors(rdd.context()).values(), count);
+    int length = rdd.getNumPartitions();
+    return executors.isEmpty()
+        ? rdd
+        : Placement.preferring(
+            rdd,
+            IntStream.range(0, length)
+                .mapToObj(
+                    p -> executors.get((int) (((long) p * count / length) % executors.size())))
+                .toList());
   }
 
   /** Returns at most {@code count} executors: those that this fit has, then the least used. */

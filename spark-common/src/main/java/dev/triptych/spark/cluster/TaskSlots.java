@@ -2,7 +2,6 @@ package dev.triptych.spark.cluster;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
@@ -13,17 +12,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
 import org.apache.commons.lang3.math.NumberUtils;
 import org.apache.spark.SparkContext;
-import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.resource.ResourceProfile;
 import org.apache.spark.scheduler.HealthTracker;
 import org.apache.spark.scheduler.TaskSchedulerImpl;
 import org.apache.spark.scheduler.cluster.CoarseGrainedSchedulerBackend;
 import org.apache.spark.scheduler.cluster.ExecutorData;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import scala.jdk.javaapi.CollectionConverters;
@@ -172,28 +168,6 @@ public final class TaskSlots {
         gigabits / 8e-9,
         Collect.maxResultBytes(spark),
         false);
-  }
-
-  /**
-   * Returns the same RDD, with an equal run of consecutive partitions on each replica's executor.
-   *
-   * @param replicas null to leave the placement to Spark
-   */
-  public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, @Nullable Replicas replicas) {
-    List<String> executors =
-        replicas == null
-            ? List.of()
-            : ReplicaPlacement.choose(executors(rdd.context()).values(), replicas.count().value());
-    if (replicas == null || executors.isEmpty()) {
-      return rdd;
-    }
-    int count = replicas.count().value();
-    int length = rdd.getNumPartitions();
-    return Placement.preferring(
-        rdd,
-        IntStream.range(0, length)
-            .mapToObj(p -> executors.get((int) (((long) p * count / length) % executors.size())))
-            .toList());
   }
 
   /**

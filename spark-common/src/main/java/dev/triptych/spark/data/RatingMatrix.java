@@ -4,7 +4,7 @@ import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingRows;
 import dev.triptych.core.plan.Layout;
-import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.cluster.ReplicaPlacement;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.GroupedRdd;
 import java.util.Arrays;
@@ -124,7 +124,7 @@ public final class RatingMatrix implements AutoCloseable {
                                 IteratorUtils.toList(pieces)))
                         .iterator(),
                 true);
-    return TaskSlots.placed(rows, layout.replicas());
+    return ReplicaPlacement.placed(rows, layout.numReplicas());
   }
 
   /** Joins the same users' training and held-out ratings; see {@link RatingRows#withContext}. */

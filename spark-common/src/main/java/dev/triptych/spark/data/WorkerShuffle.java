@@ -3,7 +3,7 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.core.plan.Layout;
-import dev.triptych.spark.cluster.TaskSlots;
+import dev.triptych.spark.cluster.ReplicaPlacement;
 import dev.triptych.spark.rdd.GroupedRdd;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -98,7 +98,7 @@ record WorkerShuffle(
             ? InMemoryShuffle.apply(rows.cached, rows.index, this, options.seed(), transform)
             : throughFiles(rows.cached, rows.index, options, transform);
     return new WorkerBlocks(
-        TaskSlots.placed(blocks, layout.replicas()),
+        ReplicaPlacement.placed(blocks, layout.numReplicas()),
         new BlockLayout(
             interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
             GroupedRdd.consecutive(numBlocks(), blocksPerWorker),

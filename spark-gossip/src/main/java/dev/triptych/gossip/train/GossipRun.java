@@ -1,6 +1,5 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.timeline.SpanRecorder;
@@ -53,6 +52,7 @@ final class GossipRun {
   private final RunSettings run;
   private final ProgressListener progress;
   private final Nodes nodes;
+  private final RunCheckpoints checkpoints;
   private final @Nullable Validator validator;
   private final @Nullable StepBudget budget; // without rounds
   private final double epochsPerUpdate;
@@ -62,7 +62,7 @@ final class GossipRun {
   private final List<NodeTally> tallies = new ArrayList<>();
   private long done;
   private double clockSeconds;
-  private int numCheckpoints;
+
   private int numRestarts;
 
   /** Who trains the nodes: Spark's tasks, or a simulation. */
@@ -99,6 +99,23 @@ final class GossipRun {
       GossipSettings settings,
       ProgressListener progress,
       Nodes nodes) {
+    this(
+        objective,
+        data,
+        settings,
+        progress,
+        nodes,
+        new RunCheckpoints(objective, data, settings, nodes::numTasks));
+  }
+
+  private GossipRun(
+      Objective objective,
+      TrainingData data,
+      GossipSettings settings,
+      ProgressListener progress,
+      Nodes nodes,
+      RunCheckpoints checkpoints) {
+    this.checkpoints = checkpoints;
     this.objective = objective;
     this.data = data;
     this.settings = settings;
@@ -134,25 +151,20 @@ final class GossipRun {
         throw e;
       }
     }
-    GossipRun next = new GossipRun(objective, data, settings, progress, nodes);
+    GossipRun next = new GossipRun(objective, data, settings, progress, nodes, checkpoints);
     next.clockSeconds = clockSeconds + nodes.takeLostSeconds();
-    next.numCheckpoints = numCheckpoints;
+
     next.numRestarts = numRestarts + 1;
     log.warn(
         "all node states are lost; restarting from the {}",
-        resumeFrom() == null ? "beginning" : "latest checkpoint");
+        checkpoints.files.latestDirectory() == null ? "beginning" : "latest checkpoint");
     return next.run();
   }
 
-  private @Nullable String resumeFrom() {
-    Checkpoints saving = settings.checkpoints();
-    return saving != null && numCheckpoints > 0 ? saving.directory() : settings.resumeFrom();
-  }
-
   private void resume() {
-    String from = resumeFrom();
+    String from = checkpoints.files.latestDirectory();
     if (from != null) {
-      Progress saved = checkpoints(Setting.RESUME, from).read(states, tallies);
+      Progress saved = checkpoints.read(states, tallies);
       done = saved.round();
       clockSeconds = Math.max(clockSeconds, saved.seconds());
       trace.goOnFrom(saved.trace());
@@ -160,14 +172,9 @@ final class GossipRun {
     }
   }
 
-  private RunCheckpoints checkpoints(Setting option, String path) {
-    return new RunCheckpoints(option, path, objective, data, settings, nodes.numTasks());
-  }
-
   private StopReason train() {
     Checkpoints saving = settings.checkpoints();
-    RunCheckpoints checkpoints =
-        saving == null ? null : checkpoints(Setting.CHECKPOINT_DIR, saving.directory());
+
     CheckpointCuts cuts =
         new CheckpointCuts(saving, epochsPerUpdate, totalUpdates, System.nanoTime());
     long numValues = (long) objective.model().numParameters() * run.numWorkers();
@@ -186,12 +193,12 @@ final class GossipRun {
         return reason;
       } else if (end == stop && isOver()) {
         break;
-      } else if (end < totalUpdates && checkpoints != null && cuts.isDue(done, System.nanoTime())) {
+      } else if (end < totalUpdates && saving != null && cuts.isDue(done, System.nanoTime())) {
         if (validator != null) {
           validator.save();
         }
         Progress saved = new Progress(done, clockSeconds, trace.points());
-        numCheckpoints += checkpoints.write(saved, states.handles(), tallies) ? 1 : 0;
+        checkpoints.write(saved, states.handles(), tallies);
         cuts.saved(System.nanoTime());
       }
     }
@@ -341,8 +348,7 @@ final class GossipRun {
       words.put("spectral-gap", String.format(Locale.ROOT, "%.4g", report.spectralGap()));
       words.put("no-consensus", Objects.requireNonNullElse(report.reason(), ""));
     }
-    words.put("checkpoints", settings.checkpoints() == null ? "" : String.valueOf(numCheckpoints));
-    words.put("resumed", settings.resumeFrom() == null ? "" : "yes");
+    checkpoints.files.describe(words);
     words.put("restarts", numRestarts == 0 ? "" : String.valueOf(numRestarts));
     nodes.describeLosses(words);
     words.put("underrepresented-workers", list(nodes.absent().stream()));

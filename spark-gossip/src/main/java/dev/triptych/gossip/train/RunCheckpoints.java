@@ -1,19 +1,17 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.train.CheckpointFormat.Progress;
 import dev.triptych.gossip.train.RunStates.StateHandle;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
-import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.checkpoint.Fingerprint;
 import dev.triptych.spark.checkpoint.SharedParts;
 import dev.triptych.spark.checkpoint.SharedParts.StagedPart;
+import dev.triptych.spark.checkpoint.TrainerCheckpoints;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.worker.Worker;
@@ -25,9 +23,12 @@ import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.apache.spark.SparkException;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -40,42 +41,40 @@ import org.jspecify.annotations.Nullable;
  * which holds one at a time.
  */
 final class RunCheckpoints {
+  final TrainerCheckpoints files;
   private final JavaSparkContext spark;
-  private final CheckpointDirectory directory;
-  private final Map<String, String> fingerprint;
-  private final Map<String, String> manifest;
+
   private final CheckpointFormat format;
-  private final WorkerGroup workers;
+  private final Supplier<WorkerGroup> workers;
   private final boolean areOnDriver;
 
-  /** Opens the checkpoints of this algorithm under a path that {@code option} names. */
   RunCheckpoints(
-      Setting option,
-      String path,
-      Objective objective,
-      TrainingData data,
-      GossipSettings settings,
-      int numTasks) {
-    String folder = GossipSettings.checkpointFolder(path, settings.algorithm());
+      Objective objective, TrainingData data, GossipSettings settings, IntSupplier numTasks) {
     this.spark = JavaSparkContext.fromSparkContext(data.blocks().context());
-    this.directory = CheckpointDirectory.at(option, folder, "part", HadoopConf.of(spark.sc()));
     this.format =
         new CheckpointFormat(objective.model().numParameters(), settings.run().optimizer());
-    this.workers = WorkerGroup.of(data, numTasks);
+    this.workers = () -> WorkerGroup.of(data, numTasks.getAsInt());
     this.areOnDriver = DriverLimit.allowsStates(objective, settings.run());
-    this.fingerprint = Fingerprint.of(objective, data, settings.run());
-    fingerprint.putAll(settings.graphInWords());
-    fingerprint.put("mixing-checksum", settings.graph().mixing().checksum());
-    Checkpoints saving = settings.checkpoints();
-    this.manifest = saving == null ? fingerprint : saving.manifest(fingerprint);
+    this.files =
+        new TrainerCheckpoints(
+            spark.sc(),
+            settings.checkpoints(),
+            settings.resumeFrom(),
+            path -> GossipSettings.checkpointFolder(path, settings.algorithm()),
+            "part",
+            () -> {
+              Map<String, String> words = Fingerprint.of(objective, data, settings.run());
+              words.putAll(settings.graphInWords());
+              words.put("mixing-checksum", settings.graph().mixing().checksum());
+              return words;
+            });
   }
 
-  /** Writes all of it, or nothing; returns whether it was written. */
-  boolean write(Progress progress, List<StateHandle> states, List<NodeTally> tallies) {
+  /** Writes all of it, or nothing. */
+  void write(Progress progress, List<StateHandle> states, List<NodeTally> tallies) {
     List<NodeTally> counters = tallies.stream().map(NodeTally::savedCounters).toList();
-    return directory.write(
+    files.write(
         progress.round(),
-        manifest,
         states.size() + 1,
         (part, to) -> {
           if (part < states.size()) {
@@ -114,7 +113,7 @@ final class RunCheckpoints {
    * @throws InvalidInputException in one line, if there is none, or it is damaged
    */
   Progress read(RunStates states, List<NodeTally> tallies) {
-    CheckpointDirectory.Saved saved = directory.newest(fingerprint);
+    CheckpointDirectory.Saved saved = Objects.requireNonNull(files.latest());
     BlockStore store = states.newStore();
     Map<Integer, StateHandle> restored = new TreeMap<>();
     try {
@@ -185,7 +184,7 @@ final class RunCheckpoints {
           }
           return results;
         };
-    return WatchedJob.run(spark, what, () -> workers.run(body)).stream()
+    return WatchedJob.run(spark, what, () -> workers.get().run(body)).stream()
         .flatMap(List::stream)
         .toList();
   }
