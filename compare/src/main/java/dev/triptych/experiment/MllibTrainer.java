@@ -17,10 +17,10 @@ import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.ml.classification.LinearSVC;
 import org.apache.spark.ml.classification.LinearSVCModel;
@@ -140,9 +140,8 @@ public final class MllibTrainer implements Trainer<RunSettings> {
       LinearModel model,
       Fit fit,
       double seconds) {
-    double[] weights =
-        Objects.requireNonNull(
-            dev.triptych.ml.Fit.startFrom(model, fit.coefficients(), fit.intercept()));
+    double[] weights = Arrays.copyOf(fit.coefficients().toArray(), model.numParameters());
+    Arrays.fill(weights, model.numFeatures(), weights.length, fit.intercept());
     int iterations = Math.max(1, fit.history().length - 1);
     List<TracePoint> ends =
         SnapshotEvaluator.trace(

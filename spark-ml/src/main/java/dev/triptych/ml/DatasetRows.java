@@ -330,12 +330,12 @@ public final class DatasetRows implements AutoCloseable {
   }
 
   /**
-   * Returns the number of features to give a model. Unless it starts from another model, features
-   * that never occur are left out until {@link Fit#mllibModel}, so no array has their length.
+   * Returns the number of features to give a model. Those that never occur are left out until
+   * {@link Fit#mllibModel}, so no array has their length.
    */
-  public int modelWidth(boolean hasInitialModel) {
+  public int modelWidth() {
     int numFeatures = statistics().numFeatures();
-    return columns == null || hasInitialModel ? numFeatures : columns.length;
+    return columns == null ? numFeatures : columns.length;
   }
 
   /**

@@ -11,7 +11,6 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Residuals;
-import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import java.util.List;
@@ -31,10 +30,10 @@ import org.slf4j.LoggerFactory;
 /**
  * A model that was trained on {@link DatasetRows}. Internal; public for the subpackages.
  *
- * @param weights of the features as the data set has them, length numParameters
- * @param run whose own weights are those of the features that it was trained on
+ * @param of the rows' columns, which leave out the features that never occur
+ * @param run whose own weights may refer to scaled columns
  * @param residuals only for a linear regression, whose summary MLlib computes during the fit
- * @param converter makes a model of all features, even if this one lacks those that never occur
+ * @param converter makes a model of all features
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Fit(
@@ -49,7 +48,7 @@ public record Fit(
    * Trains a linear or softmax model, in which constant features take no part.
    *
    * @param objective its penalty refers to the standardized features, if they are
-   * @param start weights of the features as the data set has them, or null for zeros
+   * @param start weights of the rows' columns, or null for zeros
    */
   public static Solver<Fit> linear(
       ModeParams<?> params,
@@ -108,46 +107,46 @@ public record Fit(
       @Nullable WeightDecay decay,
       boolean isContinued) {
     Model model = objective.model();
-    boolean isCompact = model.numFeatures() == factors.length;
-    if (!isCompact) { // The result has every feature, and MLlib's model copies it.
-      HeapLimit.check(
-          "mode " + params.getMode(),
-          model.numFeatures(),
-          2.0 * Double.BYTES * model.numParameters());
-    }
-    TrainedColumns columns = new TrainedColumns(isCompact ? null : rows.columns(), factors);
-    Objective trained = new Objective(columns.of(model), objective.regularizer());
-    if (start != null) {
-      trained = trained.startingFrom(columns.weightsFrom(start, model));
-    }
     // A feature that never occurs needs no factor.
     FeatureStatistics features = rows.statistics().features();
     double[] effective = new double[factors.length];
     Arrays.setAll(effective, j -> features.min(j) == 0 && features.max(j) == 0 ? 1 : factors[j]);
-    Objective problem = trained;
     ModeTraining training = new ModeTraining(params, null, rows.columns());
     return training.solver(
         new TrainingProblem(
-            problem,
-            request -> rows.assign(request, problem.model()),
+            start == null
+                ? objective
+                : objective.startingFrom(scaled(start, model, factors, false)),
+            request -> rows.assign(request, model),
             FeatureTransform.unlessOnes(effective),
-            () -> rows.validation(problem.model()),
+            () -> rows.validation(model),
             training.generalization(model, decay),
             List.of(),
             isContinued,
             null),
         (planned, run) -> {
           // A machine's factors are all 1, and a copy of its weights can be large.
-          boolean isSame = isCompact && model instanceof FactorizationMachine;
-          double[] weights = run.collectedWeights();
-          return of(
-              params,
-              rows,
-              model,
-              isSame ? weights : columns.weightsTo(weights, model),
-              planned,
-              run);
+          double[] trained = run.collectedWeights();
+          double[] weights =
+              model instanceof FactorizationMachine
+                  ? trained
+                  : scaled(trained, model, factors, true);
+          return of(params, rows, model, weights, planned, run);
         });
+  }
+
+  /**
+   * Converts the weights of the columns times their factors into those of the columns themselves,
+   * or back. A column whose factor is 0 takes no part.
+   */
+  private static double[] scaled(
+      double[] weights, Model model, double[] factors, boolean toColumns) {
+    double[] scaled = weights.clone();
+    for (int j = 0; j < model.numFeatureParameters(); j++) {
+      double factor = factors[j / model.parametersPerFeature()];
+      scaled[j] = toColumns ? weights[j] * factor : factor == 0 ? 0 : weights[j] / factor;
+    }
+    return scaled;
   }
 
   /**
@@ -171,35 +170,41 @@ public record Fit(
         && Optimizers.byName(params.getOptimizer()).orElseThrow().ownsWeights();
   }
 
-  /** As {@link #startFrom(Model, Matrix, Vector)}, from a model with one score. */
-  public static double @Nullable [] startFrom(Model model, Vector coefficients, double intercept) {
+  /** The same as for a matrix of coefficients, from a model with one score. */
+  public static double @Nullable [] startFrom(
+      Model model, DatasetRows rows, Vector coefficients, double intercept) {
     Matrix row = new DenseMatrix(1, coefficients.size(), coefficients.toArray());
-    return startFrom(model, row, Vectors.dense(intercept));
+    return startFrom(model, rows, row, Vectors.dense(intercept));
   }
 
   /**
-   * The weights of {@code model} that MLlib's coefficients and intercepts are; null, and a warning
-   * in MLlib's words, when their shape is another.
+   * Returns MLlib's coefficients and intercepts as the weights of a model of the rows' columns. If
+   * their shape is another, returns null and warns in MLlib's words.
    *
    * @param coefficients one row, or one for each class
    */
-  public static double @Nullable [] startFrom(Model model, Matrix coefficients, Vector intercepts) {
-    if (coefficients.numRows() != model.parametersPerFeature()
-        || coefficients.numCols() != model.numFeatures()) {
+  public static double @Nullable [] startFrom(
+      Model model, DatasetRows rows, Matrix coefficients, Vector intercepts) {
+    int width = model.parametersPerFeature();
+    int numFeatures = rows.statistics().numFeatures();
+    if (coefficients.numRows() != width || coefficients.numCols() != numFeatures) {
       LOG.warn(
           "Initial coefficients will be ignored! Its dimensions ({}, {}) did not match the expected"
               + " size ({}, {})",
           coefficients.numRows(),
           coefficients.numCols(),
-          model.parametersPerFeature(),
-          model.numFeatures());
+          width,
+          numFeatures);
       return null;
     }
-    // By column, MLlib's matrix is laid out as our weights.
-    double[] weights = Arrays.copyOf(coefficients.toArray(), model.numParameters());
-    if (model.hasIntercepts()) {
-      System.arraycopy(
-          intercepts.toArray(), 0, weights, model.numFeatureParameters(), intercepts.size());
+    int[] columns = rows.columns();
+    double[] weights = new double[model.numParameters()];
+    for (int j = 0; j < weights.length; j++) {
+      int k = j / width;
+      weights[j] =
+          k == model.numFeatures()
+              ? intercepts.apply(j % width)
+              : coefficients.apply(j % width, columns == null ? k : columns[k]);
     }
     return weights;
   }
@@ -238,57 +243,5 @@ public record Fit(
   public <S, M extends HasTrainingSummary<S>> M withSummary(M fitted, Supplier<S> summary) {
     fitted.setSummary(new LaterSummary<>(summary, run));
     return fitted;
-  }
-
-  /**
-   * The columns that training sees instead of the features of the data set: column k is feature
-   * {@code features[k]} times {@code factors[k]}.
-   *
-   * @param features null where column j is feature j; others never occur, and have weight 0
-   * @param factors 0 for columns that take no part
-   */
-  @SuppressWarnings("ArrayRecordComponent")
-  private record TrainedColumns(int @Nullable [] features, double[] factors) {
-
-    /** The same model of the columns. */
-    Model of(Model model) {
-      return features == null ? model : model.withNumFeatures(factors.length);
-    }
-
-    /** The weights of the columns that give the same scores as those of the features. */
-    double[] weightsFrom(double[] ofFeatures, Model model) {
-      return moved(ofFeatures, model, false);
-    }
-
-    /** The weights of the features that give the same scores as those of the columns. */
-    double[] weightsTo(double[] ofColumns, Model model) {
-      return moved(ofColumns, model, true);
-    }
-
-    /**
-     * @param model of all features
-     */
-    private double[] moved(double[] weights, Model model, boolean toFeatures) {
-      int width = model.parametersPerFeature();
-      int behindColumns = factors.length * width;
-      int behindFeatures = model.numFeatureParameters();
-      int numOthers = model.numParameters() - behindFeatures;
-      double[] moved = new double[(toFeatures ? behindFeatures : behindColumns) + numOthers];
-      for (int k = 0; k < factors.length; k++) {
-        int feature = features == null ? k : features[k];
-        for (int p = 0; p < width; p++) {
-          int ofColumn = k * width + p;
-          int ofFeature = feature * width + p;
-          if (toFeatures) {
-            moved[ofFeature] = weights[ofColumn] * factors[k];
-          } else if (factors[k] != 0) {
-            moved[ofColumn] = weights[ofFeature] / factors[k];
-          }
-        }
-      }
-      int from = toFeatures ? behindColumns : behindFeatures;
-      System.arraycopy(weights, from, moved, moved.length - numOthers, numOthers);
-      return moved;
-    }
   }
 }

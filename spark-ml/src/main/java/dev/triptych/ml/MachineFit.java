@@ -59,7 +59,7 @@ public record MachineFit<
     if (initial == null && constant != null) {
       return Solver.mllib(estimator, constant, mllib);
     }
-    FactorizationMachine machine = machine(rows.modelWidth(false));
+    FactorizationMachine machine = machine(rows.modelWidth());
     double[] start =
         initial == null ? usualStart(machine, statistics) : initial.start(estimator, rows, machine);
     WeightDecay decay = weightDecay(statistics.labelDeviation());

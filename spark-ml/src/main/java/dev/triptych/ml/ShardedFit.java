@@ -63,36 +63,21 @@ record ShardedFit(Sharding sharding, int @Nullable [] kept) {
     // The result, MLlib's copy of it, and a sparse form of that.
     HeapLimit.check("the model", model.numFeatures(), 3.0 * Double.BYTES * model.numParameters());
 
-    int[] columns = kept == null || kept.length == model.numFeatures() ? null : kept;
-    Model trained = columns == null ? model : model.withNumFeatures(columns.length);
-    double[] first =
-        start == null
-            ? new double[0]
-            : columns == null ? start : SparseWeights.restrict(j -> start[j], columns, model);
+    double[] first = start == null ? new double[0] : start;
     ModeTraining training =
         new ModeTraining(params, new ShardedTrainer(standardizes, SparseWeights.of(first)), null);
     Solver<Fit> solver =
         training.solver(
             new TrainingProblem(
-                new Objective(trained, objective.regularizer()),
-                request -> rows.assign(request, trained),
+                objective,
+                request -> rows.assign(request, model),
                 null,
-                () -> rows.validation(trained),
+                () -> rows.validation(model),
                 training.generalization(model, null),
                 List.of(sharding.line()),
                 false,
                 null),
-            (planned, run) ->
-                Fit.of(
-                    params,
-                    rows,
-                    model,
-                    columns == null
-                        ? run.collectedWeights()
-                        : SparseWeights.expand(run.collectedWeights(), columns, model)
-                            .toArray(model.numParameters()),
-                    planned,
-                    run));
+            (planned, run) -> Fit.of(params, rows, model, run.collectedWeights(), planned, run));
     return new Solver<>(
         solver.model(),
         solver.plan(),

@@ -80,6 +80,25 @@ class WideDataIT {
   }
 
   @Test
+  void anInitialModelIsTheStartWithoutADenseVector() {
+    Dataset<Row> narrow = Frames.classes(80, 3, 8);
+    int spread = 600_000_000 / narrow.first().<Vector>getAs("features").size();
+    Dataset<Row> rows = spread(narrow, spread);
+    LogisticRegression estimator = new LogisticRegression().setRegParam(0.01);
+    LogisticRegressionModel first = estimator.setMaxIter(3).fit(rows);
+
+    LogisticRegressionModel model = estimator.setMaxIter(0).setInitialModel(first).fit(rows);
+
+    for (int k = 0; k < 3; k++) {
+      assertThat(model.coefficientMatrix().apply(k, spread))
+          .isNotZero()
+          .isCloseTo(first.coefficientMatrix().apply(k, spread), within(1e-9));
+    }
+    assertThat(model.interceptVector().toArray())
+        .containsExactly(first.interceptVector().toArray(), within(1e-9));
+  }
+
+  @Test
   void theOtherLinearEstimatorsPlaceTheirCoefficientsAtTheirFeatures() {
     Dataset<Row> narrow = Frames.classes(80, 2, 8);
     LinearSVC svc = new LinearSVC().setRegParam(0.1).setSyncParallelism("model").setMaxIter(5);

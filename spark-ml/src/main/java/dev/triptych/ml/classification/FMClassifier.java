@@ -3,7 +3,6 @@ package dev.triptych.ml.classification;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.EstimatorWriter;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.MachineFit;
 import dev.triptych.ml.ModeParams;

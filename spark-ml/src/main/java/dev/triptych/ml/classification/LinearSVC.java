@@ -12,7 +12,6 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
@@ -85,9 +84,9 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
             "LinearSVC only supports binary classification. %d classes detected in %s"
                 .formatted(numClasses, labelCol()));
     LinearSVCModel first = initialModel;
-    LinearModel model = new LinearModel(loss(), rows.modelWidth(first != null), getFitIntercept());
+    LinearModel model = new LinearModel(loss(), rows.modelWidth(), getFitIntercept());
     double[] start =
-        first == null ? null : Fit.startFrom(model, first.coefficients(), first.intercept());
+        first == null ? null : Fit.startFrom(model, rows, first.coefficients(), first.intercept());
     return Fit.linear(this, rows, new Objective(model, getRegParam()), start, getStandardization())
         .map(
             fit ->

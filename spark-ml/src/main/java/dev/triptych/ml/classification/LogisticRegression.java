@@ -12,7 +12,6 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
@@ -106,11 +105,10 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
           "All labels belong to a single class and fitIntercept=false. It's a dangerous ground,"
               + " so the algorithm may not converge.");
     }
-    int width = rows.modelWidth(initialModel != null);
-    Model model = model(multinomial, numClasses, width);
+    Model model = model(multinomial, numClasses, rows.modelWidth());
     Objective objective =
         new Objective(model, Regularizer.elasticNet(getRegParam(), getElasticNetParam()));
-    return Fit.linear(this, rows, objective, start(model, classWeights), getStandardization())
+    return Fit.linear(this, rows, objective, start(model, rows), getStandardization())
         .map(
             fit -> {
               if (multinomial) {
@@ -153,14 +151,15 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
   }
 
   /** Without a model, MLlib's start: coefficients 0, intercepts that tell how often classes are. */
-  private double @Nullable [] start(Model model, double[] classWeights) {
+  private double @Nullable [] start(Model model, DatasetRows rows) {
     LogisticRegressionModel first = initialModel;
     if (first != null) {
-      return Fit.startFrom(model, first.coefficientMatrix(), first.interceptVector());
+      return Fit.startFrom(model, rows, first.coefficientMatrix(), first.interceptVector());
     }
     if (!getFitIntercept() || Fit.startsAtZero(this)) {
       return null;
     }
+    double[] classWeights = rows.statistics().classWeights();
     double[] weights = new double[model.numParameters()];
     int intercepts = model.numFeatureParameters();
     if (model.parametersPerFeature() == 1) {

@@ -3,7 +3,6 @@ package dev.triptych.ml.feature;
 import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.EstimatorWriter;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.Trainable;

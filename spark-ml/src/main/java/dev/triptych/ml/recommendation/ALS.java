@@ -7,7 +7,6 @@ import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.ml.EstimatorWriter;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;

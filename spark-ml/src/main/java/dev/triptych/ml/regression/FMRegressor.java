@@ -3,7 +3,6 @@ package dev.triptych.ml.regression;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.EstimatorWriter;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.MachineFit;
 import dev.triptych.ml.ModeParams;

@@ -17,7 +17,6 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.LearnerBatch;
 import dev.triptych.ml.ModeParams;
@@ -154,7 +153,7 @@ public class GeneralizedLinearRegression
           ? Solver.mllib(this, constant, () -> super.train(dataset))
           : direct(new Decision(direct.topic(), direct.value(), constant), dataset, directRows);
     }
-    LinearModel model = new LinearModel(loss, rows.modelWidth(false), getFitIntercept());
+    LinearModel model = new LinearModel(loss, rows.modelWidth(), getFitIntercept());
     boolean isGaussian = loss instanceof SquaredLoss;
     // Least squares divide by n where these deviations divide by n − 1.
     double scale =

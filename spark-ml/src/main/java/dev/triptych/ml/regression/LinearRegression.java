@@ -13,7 +13,6 @@ import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
@@ -106,12 +105,9 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     if (constant != null) {
       return Solver.mllib(this, constant, () -> byMllib(dataset, rows));
     }
-    LinearModel model =
-        new LinearModel(
-            new SquaredLoss(), rows.modelWidth(initialModel != null), getFitIntercept());
+    LinearModel model = new LinearModel(new SquaredLoss(), rows.modelWidth(), getFitIntercept());
     Objective objective = new Objective(model, regularizer(statistics.labelDeviation()));
-    return Fit.linear(
-            this, rows, objective, start(model, statistics.labelMean()), getStandardization())
+    return Fit.linear(this, rows, objective, start(model, rows), getStandardization())
         .map(fit -> withSummary(dataset, statistics.labels(), fit));
   }
 
@@ -159,11 +155,11 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
   }
 
   /** Without a model the mean of the labels. */
-  private double @Nullable [] start(LinearModel model, double labelMean) {
+  private double @Nullable [] start(LinearModel model, DatasetRows rows) {
     LinearRegressionModel first = initialModel;
     return first == null
-        ? Fit.startAt(labelMean, model, this)
-        : Fit.startFrom(model, first.coefficients(), first.intercept());
+        ? Fit.startAt(rows.statistics().labelMean(), model, this)
+        : Fit.startFrom(model, rows, first.coefficients(), first.intercept());
   }
 
   private LinearRegressionModel withSummary(Dataset<?> dataset, FeatureStatistics labels, Fit fit) {

@@ -182,7 +182,9 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
         && !(model instanceof GeneralizedLinearRegressionModel glm && glm.isSet(glm.offsetCol()));
   }
 
-  private static @Nullable Scorer scorer(PredictionModel<?, ?> model, Evaluator evaluator) {
+  @SuppressWarnings("unchecked") // All of MLlib's predictors take vectors.
+  private static @Nullable Scorer scorer(PredictionModel<?, ?> any, Evaluator evaluator) {
+    var model = (PredictionModel<Vector, ?>) any;
     if (evaluator instanceof RegressionEvaluator regression) {
       return prediction(model, regression.getPredictionCol());
     } else if (evaluator instanceof BinaryClassificationEvaluator binary) {
@@ -190,53 +192,44 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
     }
     MulticlassClassificationEvaluator multiclass = (MulticlassClassificationEvaluator) evaluator;
     Scorer prediction = prediction(model, multiclass.getPredictionCol());
-    return prediction != null && multiclass.getMetricName().equals("logLoss")
-        ? logLoss(model, multiclass.getProbabilityCol(), multiclass.getEps())
-        : prediction;
+    if (prediction == null || !multiclass.getMetricName().equals("logLoss")) {
+      return prediction;
+    }
+    double eps = multiclass.getEps();
+    return model instanceof ProbabilisticClassificationModel<Vector, ?> classifier
+            && writes(classifier.getProbabilityCol(), multiclass.getProbabilityCol())
+        ? (features, label) -> logLoss(classifier.predictProbability(features), label, eps)
+        : null;
   }
 
-  @SuppressWarnings("unchecked") // All of MLlib's predictors take vectors.
-  private static @Nullable Scorer prediction(PredictionModel<?, ?> model, String column) {
-    if (column.isEmpty() || !column.equals(model.getPredictionCol())) {
+  /** An empty name turns an output column off. */
+  private static boolean writes(String outputCol, String column) {
+    return !column.isEmpty() && column.equals(outputCol);
+  }
+
+  private static @Nullable Scorer prediction(PredictionModel<Vector, ?> model, String column) {
+    if (!writes(model.getPredictionCol(), column)) {
       return null;
-    }
-    if (model instanceof ClassificationModel<?, ?> any) {
+    } else if (model instanceof ClassificationModel<Vector, ?> classifier) {
       // This is what transform computes; predict can round differently at the threshold.
-      var classifier = (ClassificationModel<Vector, ?>) any;
       return classifier.getRawPredictionCol().isEmpty()
           ? null
           : (features, label) -> classifier.raw2prediction(classifier.predictRaw(features));
     }
-    var regressor = (PredictionModel<Vector, ?>) model;
-    return (features, label) -> regressor.predict(features);
+    return (features, label) -> model.predict(features);
   }
 
-  @SuppressWarnings("unchecked")
-  private static @Nullable Scorer positiveScore(PredictionModel<?, ?> model, String column) {
-    if (!column.isEmpty()
-        && model instanceof ClassificationModel<?, ?> any
-        && any.numClasses() == 2) {
-      var classifier = (ClassificationModel<Vector, ?>) any;
-      if (column.equals(classifier.getRawPredictionCol())) {
+  private static @Nullable Scorer positiveScore(PredictionModel<Vector, ?> model, String column) {
+    if (model instanceof ClassificationModel<Vector, ?> classifier
+        && classifier.numClasses() == 2) {
+      if (writes(classifier.getRawPredictionCol(), column)) {
         return (features, label) -> classifier.predictRaw(features).apply(1);
-      }
-      if (classifier instanceof ProbabilisticClassificationModel<Vector, ?> probabilistic
-          && column.equals(probabilistic.getProbabilityCol())) {
+      } else if (classifier instanceof ProbabilisticClassificationModel<Vector, ?> probabilistic
+          && writes(probabilistic.getProbabilityCol(), column)) {
         return (features, label) -> probabilistic.predictProbability(features).apply(1);
       }
     }
     return prediction(model, column);
-  }
-
-  @SuppressWarnings("unchecked")
-  private static @Nullable Scorer logLoss(PredictionModel<?, ?> model, String column, double eps) {
-    if (column.isEmpty()
-        || !(model instanceof ProbabilisticClassificationModel<?, ?> any)
-        || !column.equals(any.getProbabilityCol())) {
-      return null;
-    }
-    var classifier = (ProbabilisticClassificationModel<Vector, ?>) any;
-    return (features, label) -> logLoss(classifier.predictProbability(features), label, eps);
   }
 
   /** A class that the training rows lacked has the probability 0. */

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
-import dev.triptych.ml.Fitting;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.Trainable;
+import dev.triptych.ml.Trainable.Fitting;
 import dev.triptych.ml.classification.FMClassifier;
 import dev.triptych.ml.classification.LinearSVC;
 import dev.triptych.ml.classification.LogisticRegression;

@@ -3,7 +3,7 @@ package dev.triptych.ml.recommendation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.ml.Fitting;
+import dev.triptych.ml.Trainable.Fitting;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
