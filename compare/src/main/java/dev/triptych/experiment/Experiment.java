@@ -17,6 +17,7 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Stragglers;
@@ -25,7 +26,6 @@ import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.ResumedRun;
-import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.data.DataDistribution;
 import java.time.Duration;
 import java.util.Comparator;
@@ -53,7 +53,7 @@ public record Experiment(
     Arguments arguments,
     @Nullable ComparedEstimator estimator) {
   /** Linear models with more weights are saved by an executor, without passing the driver. */
-  public static final int MAX_COLLECTED = TrainingSession.MAX_CONDITIONED_PARAMETERS;
+  public static final int MAX_COLLECTED = CostModel.MAX_COLLECTED_WEIGHTS;
 
   public List<Mode> modes() {
     return settings.all(MODES);

@@ -11,8 +11,8 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.RowKind;
-import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.recommendation.RatingProblem;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -122,8 +122,7 @@ public record LoadedProblem(
         experiment.isPlannedRace()
             && test != null
             && hasKnownClasses(test, input, objective().model());
-    return training
-        .session(data(), experiment.seed())
+    return new TrainingSession(training, data(), experiment.seed())
         .withTracedTest(tracesTest ? test : null)
         .withSimulated(experiment.simulated() == null ? null : simulatedCluster(experiment));
   }

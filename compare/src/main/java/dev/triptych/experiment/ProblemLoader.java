@@ -13,7 +13,7 @@ import dev.triptych.core.plan.Layout;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
-import dev.triptych.ml.TrainingProblem;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.BlockTransform;

@@ -3,7 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.StopReason;
-import dev.triptych.core.training.TargetRule;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.Level;
@@ -109,7 +109,7 @@ final class RunLimits {
               || (stopsEarly && run.stopReason() == StopReason.COMPLETED);
       seconds = hasSucceeded ? (Double) run.trainSeconds() : null;
     } else if (seconds != null && experiment.isPlannedRace()) {
-      double epochs = run.trace().get(TargetRule.firstAtOrBelow(level, run.trace())).epochs();
+      double epochs = run.trace().get(TracePoint.firstAtOrBelow(level, run.trace())).epochs();
       leastEpochs.merge(variant.label(), epochs, Math::min);
     }
     if (seconds != null && variant.mode() != Mode.MLLIB) {

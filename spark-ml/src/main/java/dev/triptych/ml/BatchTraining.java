@@ -15,6 +15,7 @@ import dev.triptych.core.model.Prior;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.Incremental.Learnable;
 import dev.triptych.ml.history.Version;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.ExecutorValue;
 import java.util.Arrays;

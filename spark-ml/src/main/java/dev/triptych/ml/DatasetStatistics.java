@@ -7,6 +7,7 @@ import org.apache.spark.ml.util.DatasetUtils$;
 import org.apache.spark.ml.util.MetadataUtils$;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.types.StructField;
+import org.jspecify.annotations.Nullable;
 import scala.Option;
 import scala.Predef;
 
@@ -89,5 +90,13 @@ public record DatasetStatistics(
       factors[j] = deviation == 0 ? 0 : standardization ? 1 / deviation : 1;
     }
     return factors;
+  }
+
+  /** Returns why there is nothing to learn, or null. MLlib has special results for such data. */
+  public @Nullable String reasonToFallBack(boolean needsLabelVariance) {
+    if (hasOnlyConstantFeatures()) {
+      return "all features are constant";
+    }
+    return needsLabelVariance && labelDeviation() == 0 ? "the label is constant" : null;
   }
 }

@@ -11,6 +11,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.Residuals;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import java.util.List;

@@ -12,7 +12,6 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.WeightDecay;
-import dev.triptych.core.plan.Fallback;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -55,7 +54,7 @@ public record MachineFit<
   public Solver<M> solver(DatasetRows rows, Supplier<M> mllib, BiFunction<M, Fit, M> finish) {
     DatasetStatistics statistics = rows.statistics();
     Initial initial = initialModel == null ? null : Initial.of(initialModel);
-    String constant = Fallback.ofData(statistics.hasOnlyConstantFeatures(), false);
+    String constant = statistics.reasonToFallBack(false);
     if (initial == null && constant != null) {
       return Solver.mllib(estimator, constant, mllib);
     }

@@ -26,6 +26,7 @@ import dev.triptych.ml.training.ModeRunner;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.PlannedRun;
 import dev.triptych.ml.training.ResumedRun;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
@@ -86,7 +87,8 @@ public record ModeTraining(
             ? Sharding.of(asked)
             : objective.prior() == null ? asked : IncrementalPlan.ofBatch(asked);
     TrainingData data = problem.rows().apply(request);
-    try (TrainingSession session = problem.session(data, params.getSeed()).withFeatures(features)) {
+    try (TrainingSession session =
+        new TrainingSession(problem, data, params.getSeed()).withFeatures(features)) {
       Settings settings = settings();
       if (params.isModelParallel()) {
         ModelParallelTrainer.check(objective.model());

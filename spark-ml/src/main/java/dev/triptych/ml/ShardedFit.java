@@ -8,6 +8,7 @@ import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Sharding;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.PackedRows;
 import dev.triptych.sync.ShardedTrainer;

@@ -4,6 +4,7 @@ import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.FitClock;
 import dev.triptych.ml.training.Training;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.ReplicaPlacement;
 import dev.triptych.spark.read.ReadFailure;

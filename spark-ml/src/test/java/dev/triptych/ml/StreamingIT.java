@@ -10,6 +10,7 @@ import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Generalization;
 import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.testing.SparkSessions;
 import java.util.Arrays;
 import java.util.List;

@@ -6,7 +6,6 @@ import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
-import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.worker.HostClock;
@@ -107,9 +106,9 @@ abstract class ObservedWorkers implements Workers, Algorithm.Observer {
       trace.putIfAbsent(at.updates(), new TracePoint(at, value, null));
     }
     StopReason stop =
-        TargetRule.stopReason(
+        StopReason.of(
             value != null && hasOverflowed(value),
-            value != null && TargetRule.isReached(run.target(), value),
+            value != null && run.budget().isReached(value),
             () -> !isLast && budget.maxSeconds() != null && isAnyCopyOutOfTime(at));
     if (stop != StopReason.DIVERGED && at.updates() > 0 && (isCheckDue || budget.checksTrace())) {
       checkedEpochs = at.epochs();

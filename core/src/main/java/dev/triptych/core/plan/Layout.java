@@ -265,4 +265,12 @@ public record Layout(
   public @Nullable Replicas replicasOf(Request request) {
     return replicas == null ? null : replicas.inRun(request);
   }
+
+  /** Plans the steps of the workers or the replicas that train on these rows. */
+  StepPlan steps(Safeguards safeguards, Request.StepSettings saved, Workload work, double epochs) {
+    Replicas own = replicasOf(safeguards.request());
+    return own == null
+        ? WorkerPlan.of(safeguards, saved, work, epochs)
+        : ReplicaPlan.of(own, safeguards, saved, work, epochs);
+  }
 }

@@ -73,11 +73,8 @@ public final class Planner {
         validationSize == null ? null : ValidationPlan.of(request, work, validationSize);
     Method method = request.method();
     Choice<Double> epochs = MainRun.epochs(safeguards, work, validation != null, savedEpochs);
-    Replicas replicas = work.data().layout().replicasOf(request);
-    StepPlan steps =
-        replicas == null
-            ? WorkerPlan.of(safeguards, saved, work, epochs.value())
-            : ReplicaPlan.of(replicas, safeguards, saved, work, epochs.value());
+
+    StepPlan steps = work.data().layout().steps(safeguards, saved, work, epochs.value());
     Messages.checkGossip(request, steps.outer(), work.numWeights(), resources);
     boolean hasTrainedStart = preparation.transform().value().hasTrainedStart();
     return new Plan(

@@ -85,21 +85,12 @@ public record Replicas(
                 : "a mini-batch keeps no more busy");
   }
 
-  /** Returns true if a run can be one of replicas. */
-  static boolean suit(Request request) {
-    Method.Family family = request.method().family();
-    return request.replicas() != null
-        && (family == Method.Family.SGD
-            || family == Method.Family.SERVER
-            || family.isAdaptiveGossip());
-  }
-
   /**
    * Returns true if the run gets replicas unless there is an obstacle. Where modes share a local
    * layout, each slot stands for a machine.
    */
   static boolean areWanted(Request request, Resources resources) {
-    return suit(request)
+    return request.suitsReplicas()
         && (Objects.requireNonNull(request.replicas()).count() != null
             || !resources.isLocal()
             || !request.isTimed());
@@ -180,7 +171,7 @@ public record Replicas(
 
   /** Returns the same replicas for another run on their rows, or null if that cannot use them. */
   @Nullable Replicas inRun(Request request) {
-    return suit(request) && Objects.requireNonNull(request.replicas()).conflict() == null
+    return request.suitsReplicas() && Objects.requireNonNull(request.replicas()).conflict() == null
         ? new Replicas(count, cores, workers, costs.inMode(request.method().family()))
         : null;
   }

@@ -120,6 +120,15 @@ public record Request(
     return has(Option.TIMED);
   }
 
+  /** Returns true if the run can be one of replicas. */
+  boolean suitsReplicas() {
+    Method.Family family = method.family();
+    return replicas != null
+        && (family == Method.Family.SGD
+            || family == Method.Family.SERVER
+            || family.isAdaptiveGossip());
+  }
+
   /** Returns the workers that a layout needs, or 0. A fit that may have replicas needs none. */
   public int requiredWorkers() {
     return isTimed() || replicas == null || replicas.conflict() != null ? minWorkers : 0;

@@ -95,4 +95,9 @@ public record Budget(
   public boolean checksTrace() {
     return checks == Checks.TRACE;
   }
+
+  /** Returns true if there is a target and the objective is at or below it. */
+  public boolean isReached(double objective) {
+    return target != null && objective <= target;
+  }
 }

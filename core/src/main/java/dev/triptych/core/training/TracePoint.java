@@ -73,4 +73,14 @@ public record TracePoint(
   public long bytes() {
     return progress.bytes();
   }
+
+  /** Returns the position of the first point with F(w) ≤ target, or −1 without one or a target. */
+  public static int firstAtOrBelow(@Nullable Double target, List<TracePoint> trace) {
+    for (int i = 0; target != null && i < trace.size(); i++) {
+      if (trace.get(i).objective <= target) {
+        return i;
+      }
+    }
+    return -1;
+  }
 }

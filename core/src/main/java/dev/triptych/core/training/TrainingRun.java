@@ -241,7 +241,7 @@ public record TrainingRun(
    * Seconds on the training clock when the objective first was at or below {@code target}, or null.
    */
   public @Nullable Double secondsTo(double target) {
-    int first = TargetRule.firstAtOrBelow(target, trace);
+    int first = TracePoint.firstAtOrBelow(target, trace);
     return first < 0 ? null : (Double) trace.get(first).seconds();
   }
 

@@ -12,7 +12,6 @@ import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
-import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ShardLoad;
@@ -181,7 +180,7 @@ abstract class AsyncRun {
       boolean isOver = validateFrom(numKnown);
       boolean diverged = status().stream().anyMatch(s -> s.progress() == RunPhase.DIVERGED);
       boolean isOutOfTime = clocks < numClocks && run.isOutOfTime(clockNanos / 1e9);
-      StopReason reason = TargetRule.stopReason(diverged, reached, () -> isOutOfTime);
+      StopReason reason = StopReason.of(diverged, reached, () -> isOutOfTime);
       if (reason != null) {
         return outcome(reason);
       } else if (isOver || PlateauRule.hasConverged(trace, run.budget().tolerance())) {
@@ -320,7 +319,7 @@ abstract class AsyncRun {
   private boolean evaluate() throws InterruptedException {
     trace.addAll(evaluateAfter(trace.isEmpty() ? -1 : last().updates()));
     progress.evaluated(last());
-    int reached = TargetRule.firstAtOrBelow(run.target(), trace);
+    int reached = TracePoint.firstAtOrBelow(run.target(), trace);
     if (reached < 0) {
       return false;
     }

@@ -9,7 +9,6 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
-import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.mixing.TopologyReport;
 import dev.triptych.gossip.rounds.Epoch.StatesLostException;
@@ -188,7 +187,7 @@ final class GossipRun {
         reached = evaluate(trainSegment(end, plan));
       }
       boolean isOutOfTime = end < totalUpdates && run.isOutOfTime(clockSeconds);
-      StopReason reason = TargetRule.stopReason(divergedAt() != null, reached, () -> isOutOfTime);
+      StopReason reason = StopReason.of(divergedAt() != null, reached, () -> isOutOfTime);
       if (reason != null) {
         return reason;
       } else if (end == stop && isOver()) {

@@ -2,7 +2,6 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Snapshot;
-import dev.triptych.core.training.TargetRule;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.gossip.rounds.Epoch.StatesLostException;
 import dev.triptych.spark.data.TrainingData;
@@ -45,7 +44,7 @@ final class GossipTrace {
     }
     int firstNew = points.size();
     points.addAll(SnapshotEvaluator.trace(objective, data, inOrder));
-    int reached = TargetRule.firstAtOrBelow(target, points);
+    int reached = TracePoint.firstAtOrBelow(target, points);
     int end = reached < 0 ? points.size() : reached + 1;
     points.subList(end, points.size()).clear();
     inOrder.subList(0, end - firstNew).forEach(counted);

@@ -7,7 +7,6 @@ import dev.triptych.core.loss.RoundedHingeLoss;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
-import dev.triptych.core.plan.Fallback;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
@@ -73,7 +72,7 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
   private Solver<LinearSVCModel> solver(Dataset<?> dataset, DatasetRows rows) {
 
     DatasetStatistics statistics = rows.statistics();
-    String constant = Fallback.ofData(statistics.hasOnlyConstantFeatures(), false);
+    String constant = statistics.reasonToFallBack(false);
     if (constant != null) {
       return Solver.mllib(this, constant, () -> super.train(dataset));
     }

@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.plan.Fallback;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
@@ -94,7 +93,7 @@ public class MultilayerPerceptronClassifier
           "%s: layers begin with %d, the vectors have %d features"
               .formatted(uid(), layers[0], statistics.numFeatures()));
     }
-    String constant = Fallback.ofData(statistics.hasOnlyConstantFeatures(), false);
+    String constant = statistics.reasonToFallBack(false);
     if (constant != null) {
       return Solver.mllib(this, constant, mllib);
     }

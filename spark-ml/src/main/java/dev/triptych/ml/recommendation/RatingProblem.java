@@ -3,7 +3,6 @@ package dev.triptych.ml.recommendation;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingSplit;
 import dev.triptych.core.family.fm.FactorizationMachine;
-import dev.triptych.core.family.ratings.DefaultLambda;
 import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.ItemMemory;
@@ -21,8 +20,8 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.ml.TrainingProblem;
 import dev.triptych.ml.training.Training;
+import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.cluster.LinkProbe;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -175,9 +174,9 @@ public final class RatingProblem implements TrainingProblem.OwnSolver, AutoClose
     Choice<Double> lambda =
         als.isSet(als.regParam())
             ? new Choice<>(regParam(), Choice.SET)
-            : DefaultLambda.ofEvents(new PenaltyPath(this), manifest);
+            : FeedbackPlan.lambda(new PenaltyPath(this), manifest);
     als.setRegParam(lambda.value());
-    earlier = ListUtils.union(feedback.decisions(), List.of(DefaultLambda.line(lambda)));
+    earlier = ListUtils.union(feedback.decisions(), List.of(FeedbackPlan.lambdaLine(lambda)));
   }
 
   public double regParam() {

@@ -1,6 +1,7 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.family.linear.GramPlan;
 import dev.triptych.core.family.linear.HessianPlan;
 import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.loss.LogisticLoss;
@@ -11,7 +12,6 @@ import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
-import dev.triptych.core.plan.Fallback;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
@@ -137,7 +137,7 @@ public class GeneralizedLinearRegression
             : rows.statisticsOfAny().numFeatures();
 
     boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm()) && !isModelParallel();
-    Decision direct = Fallback.ofLeastSquares(true, true, () -> numFeatures);
+    Decision direct = GramPlan.solver(true, true, () -> numFeatures);
     if (direct != null && (isSync || loss == null || numFeatures == 0)) {
       return direct(direct, dataset, directRows);
     } else if (loss == null) {
@@ -146,8 +146,7 @@ public class GeneralizedLinearRegression
     }
 
     DatasetStatistics statistics = rows.statistics();
-    String constant =
-        Fallback.ofData(statistics.hasOnlyConstantFeatures(), statistics.labelDeviation() == 0);
+    String constant = statistics.reasonToFallBack(true);
     if (constant != null) {
       return direct == null
           ? Solver.mllib(this, constant, () -> super.train(dataset))

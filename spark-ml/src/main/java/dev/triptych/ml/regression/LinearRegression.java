@@ -1,13 +1,13 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.family.linear.GramPlan;
 import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
-import dev.triptych.core.plan.Fallback;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.DatasetStatistics;
@@ -90,7 +90,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     }
     boolean isDirect = allowsLbfgs() && !isModelParallel() && !getSolver().equals("l-bfgs");
     int numFeatures = isDirect ? DatasetStatistics.numFeatures(dataset, getFeaturesCol()) : 0;
-    Decision direct = Fallback.ofLeastSquares(isDirect, false, () -> numFeatures);
+    Decision direct = GramPlan.solver(isDirect, false, () -> numFeatures);
     if (direct != null && numFeatures > 0) {
       return Solver.direct(
           this, rows.gramPlan().addTo(List.of(direct)), () -> solveDirectly(dataset, rows));
@@ -100,8 +100,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     }
 
     DatasetStatistics statistics = rows.statistics();
-    String constant =
-        Fallback.ofData(statistics.hasOnlyConstantFeatures(), statistics.labelDeviation() == 0);
+    String constant = statistics.reasonToFallBack(true);
     if (constant != null) {
       return Solver.mllib(this, constant, () -> byMllib(dataset, rows));
     }

@@ -178,7 +178,7 @@ public abstract sealed class ModeRunner permits SyncRunner, AsyncRunner, GossipR
     if (directory == null || own == null || !RunDirectory.isSame(directory, resumeFrom(), conf)) {
       return this;
     }
-    String refinement = SyncSettings.checkpointFolder(Checkpoints.refinementDirectory(directory));
+    String refinement = SavedPlan.refinementFolder(directory);
     if (!Stream.of(own, refinement)
         .allMatch(folder -> CheckpointDirectory.at(Setting.RESUME, folder, "", conf).isEmpty())) {
       return this;

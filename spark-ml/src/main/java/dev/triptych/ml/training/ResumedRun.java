@@ -9,7 +9,6 @@ import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
-import dev.triptych.sync.SyncSettings;
 import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,7 @@ public final class ResumedRun {
     Map<String, String> ofReplicas =
         CheckpointDirectory.newestFingerprint(mode.forReplicas().folder(directory), conf);
     // A run may have saved only its refinement, whose held-out rows depend on the layout too.
-    String refinement = SyncSettings.checkpointFolder(Checkpoints.refinementDirectory(directory));
+    String refinement = SavedPlan.refinementFolder(directory);
     return isOfReplicas(ofReplicas) && !settings.isSet(Keys.GOSSIP_ALGORITHM)
         ? ofReplicas
         : CheckpointDirectory.newestFingerprint(refinement, conf);

@@ -18,6 +18,7 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.ml.stored.LegacyCheckpoints;
+import dev.triptych.ml.stored.LegacyCheckpoints.Match;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
@@ -50,11 +51,8 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
   private static final String RECIPE = "plan-transform";
   private static final String RESCALES = "plan-rescales-weights";
 
-  /** The weights of a checkpoint refer to these rows after this transform. */
-  record Variables(TrainingData rows, FeatureTransform transform) {}
-
   /** Returns the folder in which the refinement of a run has its checkpoints. */
-  private static String refinementFolder(String directory) {
+  static String refinementFolder(String directory) {
     return SyncSettings.checkpointFolder(Checkpoints.refinementDirectory(directory));
   }
 
@@ -139,21 +137,18 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
   }
 
   /** Returns the variables of the trainer's state, or null if the planner may choose them. */
-  @Nullable Variables variables(
-      Objective objective, TrainingData rows, double @Nullable [] factors) {
+  @Nullable Match variables(Objective objective, TrainingData rows, double @Nullable [] factors) {
     FeatureTransform.Recipe recipe = recipe();
     if (recipe == null) {
-      LegacyCheckpoints.Match match =
-          resumesTrainer()
-              ? new LegacyCheckpoints(manifest, objective, rows, factors, null).match()
-              : null;
-      return match == null ? null : new Variables(match.rows(), match.transform());
+      return resumesTrainer()
+          ? new LegacyCheckpoints(manifest, objective, rows, factors, null).match()
+          : null;
     }
     FeatureTransform transform =
         FeatureTransform.of(
             recipe, objective, factors, Objects.requireNonNull(rows.summary().profile()));
     check(transform);
-    return new Variables(rows, transform);
+    return new Match(rows, transform);
   }
 
   /** Returns the keys and values that a plan adds to a manifest. The trainers add the steps. */

@@ -20,11 +20,11 @@ import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.RowKind;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
-import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.ml.settings.Architecture;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.stored.LegacyCheckpoints;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.PreparedRows;
 import dev.triptych.spark.data.TrainingData;
@@ -50,58 +50,45 @@ import org.jspecify.annotations.Nullable;
  * step size. Not thread-safe.
  */
 public final class TrainingSession implements AutoCloseable {
-  /**
-   * Larger models are trained in their original variables, so their weights can be saved straight
-   * from the parameter servers.
-   */
-  public static final int MAX_CONDITIONED_PARAMETERS = CostModel.MAX_COLLECTED_WEIGHTS;
-
+  private final TrainingProblem problem;
   private final Objective objective;
-  private final double @Nullable [] factors;
+
   private final long seed;
   private final Map<List<?>, Prepared> prepared = new HashMap<>();
 
   private final Map<List<?>, ValidationRows> heldOut = new HashMap<>();
   private final PreparedRows caches;
-  private @Nullable JavaRDD<ExampleBlock> givenValidation;
+  private final @Nullable JavaRDD<ExampleBlock> givenValidation;
   private @Nullable JavaRDD<ExampleBlock> tracedTest;
 
   private @Nullable Resources simulated;
   private int @Nullable [] features;
 
-  private boolean hasTrainedStart;
-  private List<Decision> earlier = List.of();
-
   private record Prepared(TrainingData data, Workload work) {}
 
   /** Creates a session; runs no Spark job. The seed is that of tuning. */
   public TrainingSession(Objective objective, TrainingData data, long seed) {
-    this(objective, data.asGiven("as loaded"), null, seed);
+    this(
+        new TrainingProblem(
+            objective,
+            request -> data,
+            null,
+            () -> null,
+            Generalization.NONE,
+            List.of(),
+            false,
+            null),
+        data.asGiven("as loaded"),
+        seed);
   }
 
-  /**
-   * Creates a session for {@link #plan}.
-   *
-   * @param factors null, or by feature: the objective refers to the values times these
-   */
-  public TrainingSession(
-      Objective objective, TrainingData input, double @Nullable [] factors, long seed) {
-    this.objective = objective;
+  /** Creates a session for {@link #plan}, given the problem's rows as assigned to workers. */
+  public TrainingSession(TrainingProblem problem, TrainingData input, long seed) {
+    this.problem = problem;
+    this.objective = problem.objective();
     this.caches = new PreparedRows(input, objective.model(), seed);
-    this.factors = factors;
+    this.givenValidation = problem.validation().get();
     this.seed = seed;
-  }
-
-  /** Supplies the validation rows of requests that have some, encoded like the training rows. */
-  public TrainingSession withValidation(@Nullable JavaRDD<ExampleBlock> rows) {
-    givenValidation = rows;
-    return this;
-  }
-
-  /** Says whether the objective starts from a trained model, whose weights every plan must keep. */
-  public TrainingSession withTrainedStart(boolean isTrained) {
-    hasTrainedStart = isTrained;
-    return this;
   }
 
   /** Supplies the feature behind each column of the rows, or null if none is left out. */
@@ -113,12 +100,6 @@ public final class TrainingSession implements AutoCloseable {
   /** Plans for a simulated cluster, or with null for the real one. */
   public TrainingSession withSimulated(@Nullable Resources cluster) {
     simulated = cluster;
-    return this;
-  }
-
-  /** Supplies decisions that precede every plan. */
-  public TrainingSession withDecisions(List<Decision> lines) {
-    earlier = lines;
     return this;
   }
 
@@ -167,9 +148,7 @@ public final class TrainingSession implements AutoCloseable {
     long numHeldOut = safeguards.heldOut().value();
     PreparedRows.Split split = caches.holdOut(numHeldOut, safeguards.isStratified());
     Variables variables = variables(safeguards, saved, split.training());
-    if (hasTrainedStart || saved.start() != null) {
-      variables = new Variables(variables.rows, variables.preparation.withTrainedStart());
-    }
+
     // Before the preparation releases the cache that held-out rows come from.
     ValidationRows validation =
         validationRows(
@@ -182,7 +161,7 @@ public final class TrainingSession implements AutoCloseable {
         validation == null && tracedTest != null && numWeights <= CostModel.MAX_COLLECTED_WEIGHTS
             ? load(tracedTest, variables.preparation, "test")
             : null;
-    Prepared problem = prepare(request, variables.rows, variables.preparation);
+    Prepared ready = prepare(request, variables.rows, variables.preparation);
     FitClock.begin(FitClock.Stage.TUNING);
     Resources resources =
         simulated != null ? simulated : TaskSlots.resources(spark, TaskSlots.now(spark));
@@ -190,24 +169,24 @@ public final class TrainingSession implements AutoCloseable {
         Planner.plan(
             safeguards,
             variables.preparation,
-            problem.work,
+            ready.work,
             resources,
             saved.steps(),
             saved.epochs(),
             validation == null ? null : validation.size());
     // Long-running synchronous tasks leave no slot to evaluate rows elsewhere.
     boolean isTraced = test != null && test.size().fitsDriver() && test.size().numRows() > 0;
-    Plan placed = mode.placed(plan, problem.work, resources, saved.numShards());
+    Plan placed = mode.placed(plan, ready.work, resources, saved.numShards());
     return new PlannedRun(
         placed,
         mode.memory(placed, resources),
-        problem.data,
+        ready.data,
         validation,
         isTraced ? test : null,
         mode,
         settings,
         saved,
-        earlier);
+        problem.earlier());
   }
 
   private Safeguards safeguards(Request request) {
@@ -219,7 +198,7 @@ public final class TrainingSession implements AutoCloseable {
     SavedPlan saved = SavedPlan.read(mode, hadoop);
     saved.checkReplicas(caches.input().summary().layout());
     Generalization asked = safeguards(given).request().generalization();
-    return saved.continuable(mode, asked, objective, caches.input(), factors, features);
+    return saved.continuable(mode, asked, objective, caches.input(), problem.factors(), features);
   }
 
   private record Variables(TrainingData rows, Preparation preparation) {}
@@ -231,14 +210,16 @@ public final class TrainingSession implements AutoCloseable {
         safeguards.objective(
             start == null ? objective : objective.startingFrom(start), rows.summary());
     // The factors serve the objective's own penalty.
-    double[] used = request.generalization().weightDecay() == null ? factors : null;
-    SavedPlan.Variables resumed = saved.variables(minimized, rows, used);
-    return resumed == null
-        ? new Variables(rows, Planner.prepare(request, minimized, used, rows.summary()))
-        : new Variables(
-            resumed.rows(),
-            Preparation.with(
-                new Choice<>(resumed.transform(), Planner.RESUMED), request, rows.summary()));
+    double[] used = request.generalization().weightDecay() == null ? problem.factors() : null;
+    LegacyCheckpoints.Match resumed = saved.variables(minimized, rows, used);
+    Preparation preparation =
+        resumed == null
+            ? Planner.prepare(request, minimized, used, rows.summary())
+            : Preparation.with(
+                new Choice<>(resumed.transform(), Planner.RESUMED), request, rows.summary());
+    return new Variables(
+        resumed == null ? rows : resumed.rows(),
+        problem.isContinued() || start != null ? preparation.withTrainedStart() : preparation);
   }
 
   private @Nullable ValidationRows validationRows(
@@ -292,7 +273,7 @@ public final class TrainingSession implements AutoCloseable {
                     .without(Keys.PARALLELISM))
             .request(Set.of(Request.Option.TIMED), Generalization.NONE, null, null, 0);
     caches.profile(request.statistics(objective.model().numParameters()));
-    return Planner.prepare(request, objective, factors, caches.input().summary())
+    return Planner.prepare(request, objective, problem.factors(), caches.input().summary())
         .transform()
         .value()
         .original();

@@ -6,6 +6,8 @@ import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.Decision;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How the Gram matrix of a direct solver fits the heaps. Tasks sum it in bands of columns, one in
@@ -15,6 +17,9 @@ import java.util.List;
  *     combinations that replace collinear features
  */
 public record GramPlan(Choice<Integer> numBands, long solverBytes, MemoryPlan memory) {
+  /** MLlib's limit for solving the normal equations. */
+  private static final int MAX_NORMAL_FEATURES = 4096;
+
   /** The combinations take up to two triangles. */
   private static final int SOLVER_TRIANGLES = 5;
 
@@ -46,5 +51,21 @@ public record GramPlan(Choice<Integer> numBands, long solverBytes, MemoryPlan me
       all.add(numBands.line("Matrix", "summed in " + numBands.value() + " passes"));
     }
     return memory.addTo(all);
+  }
+
+  /**
+   * Returns the solver for least squares if they are solved directly, or null.
+   *
+   * @param isDefault whether the params ask for neither another mode nor another algorithm
+   * @param numFeatures may read a row
+   */
+  public static @Nullable Decision solver(
+      boolean isDefault, boolean isReweighted, IntSupplier numFeatures) {
+    return isDefault && numFeatures.getAsInt() <= MAX_NORMAL_FEATURES
+        ? new Decision(
+            "Solver",
+            isReweighted ? "reweighted least squares" : "normal equations",
+            Choice.text("standard errors, up to %d features", MAX_NORMAL_FEATURES))
+        : null;
   }
 }

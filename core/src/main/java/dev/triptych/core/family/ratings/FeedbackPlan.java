@@ -5,8 +5,12 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.Planner;
 import dev.triptych.core.training.Decision;
 import java.util.List;
+import java.util.Map;
+import java.util.function.DoubleUnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +27,14 @@ public record FeedbackPlan(Choice<Boolean> isImplicit, boolean hasValues) {
 
   /** SQL for the rating of a pair whose events add up to n. */
   public static final String DAMPED = "log2(1 + n)";
+
+  private static final Pattern SAVED_PENALTY = Pattern.compile("penalty (\\d+\\.\\d+(e-\\d+)?),");
+
+  /** Toward the last, lists become the most popular items. From 1 + α, all factors would be 0. */
+  private static final List<Double> OF_EVENTS = List.of(REG_PARAM, 0.15, 0.4, 0.8, 1.6, 2.4);
+
+  /** A smaller drop of the NDCG can be noise. */
+  private static final double CLEARLY_WORSE = 0.9;
 
   private static final Pattern RATINGS =
       Pattern.compile("(?i)(.*[-_ ])?(ratings?|stars?|score|grade|vote|overall)");
@@ -94,5 +106,33 @@ public record FeedbackPlan(Choice<Boolean> isImplicit, boolean hasValues) {
             "Confidence",
             "1 + " + Choice.number(ALPHA) + " " + DAMPED,
             "large counts must not dominate"));
+  }
+
+  /**
+   * Chooses the penalty of implicit feedback. A run that resumes keeps that of its checkpoint.
+   *
+   * @param ndcg on validation events after training with a penalty, or NaN if it is unknown
+   */
+  public static Choice<Double> lambda(DoubleUnaryOperator ndcg, Map<String, String> manifest) {
+    Matcher saved = SAVED_PENALTY.matcher(manifest.getOrDefault("rating-loss", ""));
+    if (saved.find()) {
+      return new Choice<>(Double.valueOf(saved.group(1)), Planner.RESUMED);
+    }
+    Choice<Double> chosen = new Choice<>(REG_PARAM, "too few or too many users to validate");
+    double best = 0;
+    for (double penalty : OF_EVENTS) {
+      double quality = ndcg.applyAsDouble(penalty);
+      if (quality > best) {
+        best = quality;
+        chosen = Choice.of(penalty, "the best NDCG on validation events, %.3g", quality);
+      } else if (!(quality >= CLEARLY_WORSE * best)) {
+        break;
+      }
+    }
+    return chosen;
+  }
+
+  public static Decision lambdaLine(Choice<Double> lambda) {
+    return lambda.line("Lambda", Choice.number(lambda.value()));
   }
 }

@@ -14,7 +14,7 @@ class DefaultLambdaTest {
   @CsvSource({"0.3 0.2, 0.05", "0.3 0.29 0.4 0.1, 0.4", "0 0.1 0.2 0.3 0.4 0.5, 2.4", "NaN, 0.05"})
   void theSearchEndsAtAClearlyWorsePenalty(String scores, double expected) {
     Iterator<String> next = List.of(scores.split(" ")).iterator();
-    assertThat(DefaultLambda.ofEvents(unused -> Double.parseDouble(next.next()), Map.of()).value())
+    assertThat(FeedbackPlan.lambda(unused -> Double.parseDouble(next.next()), Map.of()).value())
         .isEqualTo(expected);
     assertThat(next).isExhausted();
   }
@@ -23,6 +23,6 @@ class DefaultLambdaTest {
   void aResumedRunKeepsItsPenalty() {
     Map<String, String> manifest =
         Map.of("rating-loss", RatingsFamily.key(RatingLoss.ofMllib(true, 2, 0.05)));
-    assertThat(DefaultLambda.ofEvents(penalty -> penalty, manifest).value()).isEqualTo(0.05);
+    assertThat(FeedbackPlan.lambda(penalty -> penalty, manifest).value()).isEqualTo(0.05);
   }
 }

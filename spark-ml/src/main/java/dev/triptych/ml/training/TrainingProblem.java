@@ -1,4 +1,4 @@
-package dev.triptych.ml;
+package dev.triptych.ml.training;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
@@ -6,8 +6,6 @@ import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
-import dev.triptych.ml.training.Training;
-import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.data.TrainingData;
 import java.util.List;
@@ -48,13 +46,5 @@ public record TrainingProblem(
 
     /** Throws an {@code InvalidInputException} if a trainer would lack memory; may run a job. */
     void requireRoom(Request request);
-  }
-
-  /** Returns a session for the assigned {@link #rows}. */
-  public TrainingSession session(TrainingData input, long seed) {
-    return new TrainingSession(objective, input, factors, seed)
-        .withValidation(validation.get())
-        .withTrainedStart(isContinued)
-        .withDecisions(earlier);
   }
 }
