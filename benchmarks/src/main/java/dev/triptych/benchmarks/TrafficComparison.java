@@ -81,8 +81,8 @@ public final class TrafficComparison {
     Traffic plain = Traffic.plain();
     Map<String, Traffic> formats = new LinkedHashMap<>();
     formats.put("plain", plain);
-    formats.put("float32", plain.withValues(ValueFormat.FLOAT32));
-    formats.put("int8", plain.withValues(ValueFormat.INT8));
+    formats.put("float32", new Traffic(ValueFormat.FLOAT32, false, 1));
+    formats.put("int8", new Traffic(ValueFormat.INT8, false, 1));
     for (int batches : new int[] {2, 4, 16}) {
       formats.put("push-every " + batches, new Traffic(ValueFormat.FLOAT64, false, batches));
     }

@@ -92,7 +92,14 @@ class ServedModelIT {
         train(
             model,
             data,
-            settings.withWeightsTo(
+            new AsyncSettings(
+                settings.run(),
+                settings.placement(),
+                settings.consistency(),
+                settings.traffic(),
+                settings.delayRule(),
+                settings.durability(),
+                settings.transport(),
                 weights -> SparseModelFiles.save(model, input, weights, out, "async")));
 
     assertThat(served.weights()).isNull();

@@ -5,7 +5,7 @@ import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.ShardMachine;
-import dev.triptych.async.worker.LocalData;
+import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
@@ -161,8 +161,7 @@ public final class TrainingSimulation {
             servers,
             worker,
             numAttempts++,
-            new LocalData(scenario.objective(), 1)
-                .dense(1, new double[partition.numParameters()])
+            MiniBatch.dense(scenario.objective(), 1, 1, new double[partition.numParameters()])
                 .over(
                     new BatchStream(
                         BlockSource.of(block), scenario.batchSize(), scenario.seed(), worker)),

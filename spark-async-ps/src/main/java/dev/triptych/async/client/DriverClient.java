@@ -47,7 +47,7 @@ public final class DriverClient {
    * @param maxWait bound of every call
    */
   public DriverClient(Endpoint endpoint, RunLocation run, Duration maxWait) {
-    this(new ShardCalls(endpoint, run, maxWait), run.partition(), run.order());
+    this(Shards.remote(endpoint, run, maxWait), run.partition(), run.order());
   }
 
   /**

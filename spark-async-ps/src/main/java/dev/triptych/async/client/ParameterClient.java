@@ -86,7 +86,7 @@ public final class ParameterClient implements WorkerLoop.Servers {
    */
   public ParameterClient(
       Endpoint endpoint, RunLocation run, int worker, long attempt, Duration maxWait) {
-    this(new ShardCalls(endpoint, run, maxWait), run.partition(), worker, attempt, null);
+    this(Shards.remote(endpoint, run, maxWait), run.partition(), worker, attempt, null);
   }
 
   /**

@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>Where shards may move, the run's driver is asked where they are whenever a server does not
  * have one any more, is lost or says nothing for long, and the request goes there. Thread-safe.
  */
-public final class ShardCalls implements Shards {
+final class ShardCalls implements Shards {
   private static final Logger LOG = LoggerFactory.getLogger(ShardCalls.class);
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long SILENCE_MILLIS = 1000;
@@ -48,66 +49,24 @@ public final class ShardCalls implements Shards {
   private final RunLocation run;
   private final Duration maxWait;
   private final boolean callsLocally;
-  private final long longestPauseMillis;
   private volatile List<Address> servers;
-  private @Nullable CompletableFuture<Void> asking;
 
-  /**
-   * @param maxWait bound of every call
-   */
-  public ShardCalls(Endpoint endpoint, RunLocation run, Duration maxWait) {
-    this(endpoint, run, maxWait, false);
-  }
+  // The latest question to the driver.
+  private CompletableFuture<?> locating = CompletableFuture.completedFuture(null);
 
-  /**
-   * Creates calls that may bypass the sockets.
-   *
-   * @param callsLocally whether servers in this process get requests as objects. Their keys must
-   *     then never change. Values other than float64 must be rounded already and never change
-   *     either, and the caller rounds the weights that it pulls
-   */
-  public ShardCalls(Endpoint endpoint, RunLocation run, Duration maxWait, boolean callsLocally) {
-    this.callsLocally = callsLocally;
+  ShardCalls(Endpoint endpoint, RunLocation run, Duration maxWait, boolean callsLocally) {
     this.endpoint = endpoint;
     this.run = run;
     this.maxWait = maxWait;
-    this.longestPauseMillis = run.driver() == null ? 1000 : 100;
+    this.callsLocally = callsLocally;
     this.servers = run.servers();
-  }
-
-  /**
-   * A request as it is sent, perhaps several times.
-   *
-   * @param request null unless its server was in this process
-   * @param deadline of {@link System#nanoTime}
-   */
-  private record Sending(
-      int shard,
-      @Nullable ShardRequest request,
-      Supplier<ByteBuffer> bytes,
-      String what,
-      long deadline) {
-    long nanosLeft() {
-      return deadline - System.nanoTime();
-    }
   }
 
   @Override
   public CompletableFuture<Answer> ask(int shard, Request request, String what) {
-    ShardId id = new ShardId(run.run(), shard);
-    String label = what + " on shard " + shard;
-    long deadline = System.nanoTime() + maxWait.toNanos();
-    Sending sending;
-    if (callsLocally && ParameterServer.inThisProcess(servers.get(shard)) != null) {
-      ShardRequest copy = withOwnValues(request).to(id);
-      sending = new Sending(shard, copy, () -> Message.encode(copy), label, deadline);
-    } else {
-      ByteBuffer bytes = Message.encode(request.to(id));
-      sending = new Sending(shard, null, () -> bytes, label, deadline);
-    }
-    CompletableFuture<Answer> result = new CompletableFuture<>();
-    send(sending, result, FIRST_PAUSE_MILLIS);
-    return result;
+    Call call = new Call(shard, request, what + " on shard " + shard);
+    call.send();
+    return call.result;
   }
 
   /** The worker reuses the array of an unrounded gradient, and a shard may keep it. */
@@ -120,144 +79,143 @@ public final class ShardCalls implements Shards {
     return request;
   }
 
-  private CompletableFuture<Answer> call(Address server, Sending sending) {
-    Duration left = Duration.ofNanos(Math.max(1, sending.nanosLeft()));
-    ShardRequest request = sending.request();
-    ParameterServer local = ParameterServer.inThisProcess(server);
-    return request == null || local == null
-        ? endpoint.call(server, sending.what(), sending.bytes().get(), left, Answer::decode)
-        : local.call(request).orTimeout(left.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
   /**
-   * @param pauseMillis before the next sending, if this one is lost; doubles every time
-   */
-  private void send(Sending sending, CompletableFuture<Answer> result, long pauseMillis) {
-    Address server = servers.get(sending.shard());
-    CompletableFuture<Answer> sent = call(server, sending);
-    if (run.driver() != null) {
-      giveUpWhenReplaced(sent, sending.shard(), server);
-    }
-    CompletableFuture<Answer> unused =
-        sent.whenComplete(
-            (answer, failure) -> {
-              if (answer != null && !(answer instanceof Rejected)) {
-                result.complete(answer);
-              } else if (mayAskAgain(answer, failure)
-                  && !endpoint.isClosed()
-                  && sending.nanosLeft() > TimeUnit.MILLISECONDS.toNanos(pauseMillis)) {
-                LOG.info(
-                    "{}: {}; trying again",
-                    sending.what(),
-                    failure == null ? answer : failure.getMessage());
-                long next = Math.min(2 * pauseMillis, longestPauseMillis);
-                CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
-                    .execute(() -> locate(result, () -> send(sending, result, next)));
-              } else {
-                result.completeExceptionally(failed(sending, server, answer, failure));
-              }
-            });
-  }
-
-  private boolean mayAskAgain(@Nullable Answer answer, @Nullable Throwable failure) {
-    boolean mayMove = run.driver() != null;
-    if (answer instanceof Rejected rejected) {
-      return switch (rejected.reason()) {
-        case SUPERSEDED, NOT_PRIMARY, LEAVING -> true;
-        case UNKNOWN_RUN -> mayMove;
-        case FENCED, OUT_OF_ORDER, INVALID -> false;
-      };
-    }
-    return failure instanceof ConnectionLostException
-        || (mayMove && failure instanceof RemoteFailureException);
-  }
-
-  private ParameterServerException failed(
-      Sending sending, Address server, @Nullable Answer answer, @Nullable Throwable failure) {
-    if (failure instanceof ParameterServerException known) {
-      return known;
-    } else if (failure instanceof TimeoutException) {
-      return new ParameterServerException(
-          "%s: no answer from %s within %d ms"
-              .formatted(sending.what(), server, maxWait.toMillis()),
-          failure);
-    }
-    return answer instanceof Rejected rejected
-        ? new ParameterServerException(
-            "%s at %s was refused: %s".formatted(sending.what(), server, rejected.message()),
-            rejected.reason())
-        : new ParameterServerException(
-            sending.what() + ": " + (failure == null ? "no answer" : failure.getMessage()),
-            failure);
-  }
-
-  /** A server that says nothing for long may have been replaced, and is not waited for then. */
-  private void giveUpWhenReplaced(CompletableFuture<Answer> sent, int shard, Address server) {
-    Runnable look =
-        () -> {
-          if (!servers.get(shard).equals(server)) {
-            String why = server + " is unresponsive and was replaced";
-            sent.complete(new Rejected(Reason.NOT_PRIMARY, why));
-          }
-        };
-    Future<?> watch =
-        WATCHES.scheduleWithFixedDelay(
-            () -> locate(sent, look), SILENCE_MILLIS, SILENCE_MILLIS, TimeUnit.MILLISECONDS);
-    CompletableFuture<Answer> unused = sent.whenComplete((done, lost) -> watch.cancel(false));
-  }
-
-  /** Learns where the shards are, then goes on; if the run is lost, whoever waits is told so. */
-  private void locate(CompletableFuture<Answer> waiting, Runnable next) {
-    CompletableFuture<Void> unused =
-        locate()
-            .whenComplete(
-                (located, lost) -> {
-                  if (lost == null) {
-                    next.run();
-                  } else {
-                    waiting.completeExceptionally(lost);
-                  }
-                });
-  }
-
-  /**
-   * One question at a time; who comes meanwhile gets the same answer.
+   * Learns where the shards are, one question at a time: who comes meanwhile gets the same answer.
    *
-   * @return fails with a {@link ParameterServerException} if the run is lost, not if the driver
-   *     does not answer
+   * @return completes with a {@link Rejected} if the run is lost, and never fails
    */
-  private CompletableFuture<Void> locate() {
+  private synchronized CompletableFuture<?> locate() {
     Address driver = run.driver();
-    if (driver == null) {
-      return CompletableFuture.completedFuture(null);
+    if (driver != null && locating.isDone()) {
+      ShardRequest question = new Request.Locate().to(new ShardId(run.run(), 0));
+      locating =
+          ParameterServer.askOnce(endpoint, driver, question, MAX_DRIVER_WAIT)
+              .handle(
+                  (answer, failure) -> {
+                    if (answer instanceof Answer.Places places) {
+                      servers = places.servers().stream().map(Address::parse).toList();
+                    } else if (failure != null) {
+                      LOG.info(
+                          "could not get shard locations from the driver: {}", failure.toString());
+                    }
+                    return answer;
+                  });
     }
-    CompletableFuture<Void> mine = new CompletableFuture<>();
-    synchronized (this) {
-      if (asking != null) {
-        return asking;
+    return locating;
+  }
+
+  /** A request as it is sent, perhaps several times. */
+  private final class Call {
+    private final int shard;
+    private final String what;
+    private final long deadline = System.nanoTime() + maxWait.toNanos();
+    private final boolean mayMove = run.driver() != null;
+    private final CompletableFuture<Answer> result = new CompletableFuture<>();
+    private final Supplier<ByteBuffer> bytes;
+
+    // Null unless the first server was in this process.
+    private final @Nullable ShardRequest object;
+    private long pauseMillis = FIRST_PAUSE_MILLIS;
+
+    Call(int shard, Request request, String what) {
+      this.shard = shard;
+      this.what = what;
+      ShardId id = new ShardId(run.run(), shard);
+      if (callsLocally && ParameterServer.inThisProcess(servers.get(shard)) != null) {
+        ShardRequest copy = withOwnValues(request).to(id);
+        object = copy;
+        bytes = () -> Message.encode(copy);
+      } else {
+        ByteBuffer encoded = Message.encode(request.to(id));
+        object = null;
+        bytes = () -> encoded;
       }
-      asking = mine;
     }
-    ShardRequest question = new Request.Locate().to(new ShardId(run.run(), 0));
-    CompletableFuture<Answer> unused =
-        ParameterServer.askOnce(endpoint, driver, question, MAX_DRIVER_WAIT)
-            .whenComplete(
-                (answer, failure) -> {
-                  synchronized (this) {
-                    asking = null;
-                  }
-                  if (answer instanceof Answer.Places places) {
-                    servers = places.servers().stream().map(Address::parse).toList();
-                  } else if (answer instanceof Rejected lost) {
-                    mine.completeExceptionally(
-                        new ParameterServerException(lost.message(), lost.reason()));
-                  } else {
-                    LOG.info(
-                        "could not get shard locations from the driver: {}",
-                        String.valueOf(failure));
-                  }
-                  mine.complete(null);
-                });
-    return mine;
+
+    void send() {
+      Address server = servers.get(shard);
+      ParameterServer local = ParameterServer.inThisProcess(server);
+      long nanosLeft = Math.max(1, deadline - System.nanoTime());
+      CompletableFuture<Answer> sent =
+          object == null || local == null
+              ? endpoint.call(
+                  server, what, bytes.get(), Duration.ofNanos(nanosLeft), Answer::decode)
+              : local.call(object).orTimeout(nanosLeft, TimeUnit.NANOSECONDS);
+      if (mayMove) {
+        giveUpWhenReplaced(sent, server);
+      }
+      var unused = sent.whenComplete((answer, failure) -> answered(server, answer, failure));
+    }
+
+    private void answered(Address server, @Nullable Answer answer, @Nullable Throwable failure) {
+      if (answer != null && !(answer instanceof Rejected)) {
+        result.complete(answer);
+      } else if (mayAskAgain(answer, failure)
+          && !endpoint.isClosed()
+          && deadline - System.nanoTime() > TimeUnit.MILLISECONDS.toNanos(pauseMillis)) {
+        LOG.info("{}: {}; trying again", what, failure == null ? answer : failure.getMessage());
+        Executor later = CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS);
+        pauseMillis = Math.min(2 * pauseMillis, mayMove ? 100 : 1000);
+        later.execute(() -> afterLocating(this::send));
+      } else {
+        result.completeExceptionally(failed(server, answer, failure));
+      }
+    }
+
+    private boolean mayAskAgain(@Nullable Answer answer, @Nullable Throwable failure) {
+      if (answer instanceof Rejected rejected) {
+        return switch (rejected.reason()) {
+          case SUPERSEDED, NOT_PRIMARY, LEAVING -> true;
+          case UNKNOWN_RUN -> mayMove;
+          case FENCED, OUT_OF_ORDER, INVALID -> false;
+        };
+      }
+      return failure instanceof ConnectionLostException
+          || (mayMove && failure instanceof RemoteFailureException);
+    }
+
+    private ParameterServerException failed(
+        Address server, @Nullable Answer answer, @Nullable Throwable failure) {
+      if (answer instanceof Rejected rejected) {
+        return new ParameterServerException(
+            "%s at %s was refused: %s".formatted(what, server, rejected.message()),
+            rejected.reason());
+      }
+      String why =
+          failure == null || failure instanceof TimeoutException
+              ? "no answer from %s within %d ms".formatted(server, maxWait.toMillis())
+              : failure.getMessage();
+      return new ParameterServerException(what + ": " + why, failure);
+    }
+
+    /** A server that says nothing for long may have been replaced, and is not waited for then. */
+    private void giveUpWhenReplaced(CompletableFuture<Answer> sent, Address server) {
+      Runnable look =
+          () -> {
+            if (!servers.get(shard).equals(server)) {
+              sent.complete(
+                  new Rejected(Reason.NOT_PRIMARY, server + " is unresponsive and was replaced"));
+            }
+          };
+      Future<?> watch =
+          WATCHES.scheduleWithFixedDelay(
+              () -> afterLocating(look), SILENCE_MILLIS, SILENCE_MILLIS, TimeUnit.MILLISECONDS);
+      var unused = sent.whenComplete((answer, failure) -> watch.cancel(false));
+    }
+
+    /** Goes on once it knows where the shards are, or fails the call if the run is lost. */
+    private void afterLocating(Runnable next) {
+      var unused =
+          locate()
+              .thenAccept(
+                  located -> {
+                    if (located instanceof Rejected lost) {
+                      result.completeExceptionally(
+                          new ParameterServerException(lost.message(), lost.reason()));
+                    } else {
+                      next.run();
+                    }
+                  });
+    }
   }
 }

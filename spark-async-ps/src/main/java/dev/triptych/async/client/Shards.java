@@ -2,6 +2,8 @@ package dev.triptych.async.client;
 
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Request;
+import dev.triptych.spark.transport.Endpoint;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +12,20 @@ import java.util.function.IntFunction;
 
 /** The shards of a run, to be asked: over the network, or by messages of a simulation. */
 public interface Shards {
+  /** Returns the shards of a run over sockets; no call takes longer than {@code maxWait}. */
+  static Shards remote(Endpoint endpoint, RunLocation run, Duration maxWait) {
+    return new ShardCalls(endpoint, run, maxWait, false);
+  }
+
+  /**
+   * Like {@link #remote}, but servers in this process get requests as objects. Their keys must then
+   * never change. Values other than float64 must be rounded already and never change either, and
+   * the caller rounds the weights that it pulls.
+   */
+  static Shards nearest(Endpoint endpoint, RunLocation run, Duration maxWait) {
+    return new ShardCalls(endpoint, run, maxWait, true);
+  }
+
   /**
    * Asks one shard, again if need be, until it answers or the bound is over.
    *

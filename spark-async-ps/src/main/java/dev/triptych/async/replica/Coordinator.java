@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The driver's part of replication: who is primary of which shard. It alone changes epochs. It
@@ -29,16 +31,20 @@ import org.jspecify.annotations.Nullable;
  * at the next tick; servers carry out each epoch once. Not thread-safe.
  */
 public final class Coordinator {
+  private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
+
   /** Where a shard is taken from. */
-  public record Place(String primary, @Nullable String backup, long epoch) {}
+  public record Place(String primary, @Nullable String backup, long epoch) {
+    public List<String> servers() {
+      return backup == null ? List.of(primary) : List.of(primary, backup);
+    }
+  }
 
   /** A primary that was lost and replaced. */
   public record Failover(int shard, String lost, String promoted, long nanos) {}
 
   private final int replicas;
-  private final long maxSilenceNanos;
-  private final long maxRefusedNanos;
-  private final long maxOutageNanos;
+  private final Timeouts timeouts;
   private final Map<String, Server> servers = new LinkedHashMap<>();
   private final List<ShardPlan> shards = new ArrayList<>();
   private final List<Failover> failovers = new ArrayList<>();
@@ -52,9 +58,7 @@ public final class Coordinator {
    */
   public Coordinator(List<String> primaries, int replicas, Timeouts timeouts, long now) {
     this.replicas = replicas;
-    maxSilenceNanos = timeouts.silence().toNanos();
-    maxRefusedNanos = timeouts.refusal().toNanos();
-    maxOutageNanos = timeouts.outage().toNanos();
+    this.timeouts = timeouts;
     for (String primary : primaries) {
       join(primary, now);
       shards.add(new ShardPlan(shards.size(), find(primary)));
@@ -97,9 +101,8 @@ public final class Coordinator {
    *
    * @param asked where the shard was when the server was asked; if it has moved since, the answer
    *     says nothing about it
-   * @return whether the server has not said before that it is about to go
    */
-  public boolean heard(String name, int shardIndex, Place asked, Answer answer, long now) {
+  public void heard(String name, int shardIndex, Place asked, Answer answer, long now) {
     Server server = find(name);
     ShardPlan shard = shards.get(shardIndex);
     boolean wasLeaving = server.leaving;
@@ -120,7 +123,9 @@ public final class Coordinator {
         restarted(shard);
       }
     }
-    return server.leaving && !wasLeaving;
+    if (server.leaving && !wasLeaving) {
+      LOG.info("parameter server {} is leaving", name);
+    }
   }
 
   /** Treats a server as leaving before it says so itself, which it does only on shutdown. */
@@ -167,8 +172,9 @@ public final class Coordinator {
   /** What has to be done now. */
   public List<Command> tick(long now) {
     for (Server server : servers.values()) {
-      if (now - server.lastAnswer > maxSilenceNanos
-          || (server.refusedSince != null && now - server.refusedSince > maxRefusedNanos)) {
+      if (now - server.lastAnswer > timeouts.silence().toNanos()
+          || (server.refusedSince != null
+              && now - server.refusedSince > timeouts.refusal().toNanos())) {
         server.lose(now);
       }
     }
@@ -276,9 +282,11 @@ public final class Coordinator {
       return;
     }
     if (state.refusing().contains(candidate.name) && candidate.refused.add(shard.index)) {
-      refusals.add(
+      String refusal =
           "parameter server %s rejected shard %d: %s"
-              .formatted(candidate.name, shard.index, state.refusal()));
+              .formatted(candidate.name, shard.index, state.refusal());
+      refusals.add(refusal);
+      LOG.warn("{}", refusal);
     }
     if (state.inSync().contains(candidate.name) && shard.command == null) {
       shard.replaced = shard.backup;
@@ -323,8 +331,8 @@ public final class Coordinator {
     }
     // A server that was lost just now gets a chance to answer: the driver may have been paused.
     return !server.lost
-        || now - server.lostAt <= maxRefusedNanos
-        || (!server.removed && now - server.lastAnswer <= maxOutageNanos);
+        || now - server.lostAt <= timeouts.refusal().toNanos()
+        || (!server.removed && now - server.lastAnswer <= timeouts.outage().toNanos());
   }
 
   /**
@@ -401,6 +409,12 @@ public final class Coordinator {
     if (shard.silentSince != null) {
       long nanos = now - shard.silentSince;
       failovers.add(new Failover(shard.index, shard.primary.name, server.name, nanos));
+      LOG.warn(
+          "parameter server {} was lost; shard {} failed over to {} after {} ms",
+          shard.primary.name,
+          shard.index,
+          server.name,
+          nanos / 1_000_000);
     } else {
       numMoves++;
     }

@@ -108,31 +108,30 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
     if (event instanceof Request.FromWorker request) {
       record.count(Counter.BYTES_RECEIVED, numBytes, PlainBytes.of(request, numBytes));
     }
-    List<ShardReply<T>> answers;
+    replies.clear();
     if (event instanceof Request.Push push) {
-      answers = push(push, from, now);
+      push(push, from, now);
     } else if (event instanceof Request.Pull pull) {
-      answers = pull(pull, from, now);
+      pull(pull, from, now);
     } else if (event instanceof Request.Hello hello) {
-      answers = hello(hello, from, now);
+      hello(hello, from, now);
     } else {
-      answers = control(event, from, now);
+      reply(from, control(event, now));
     }
-    for (ShardReply<T> reply : answers) {
+    for (ShardReply<T> reply : replies) {
       Answer answer = reply.answer();
       if (!(answer instanceof Answer.Done || answer instanceof Answer.SnapshotList)) {
         long length = Message.length(answer); // the others go to the driver
         record.count(Counter.BYTES_SENT, length, PlainBytes.of(answer, length));
       }
     }
-    return answers;
+    return replies;
   }
 
-  private List<ShardReply<T>> control(Request.Event event, T from, long now) {
-    replies.clear();
+  /** Carries out what the driver says, and returns its answer. */
+  private Answer control(Request.Event event, long now) {
     if (event instanceof Request.ListSnapshots list) {
-      reply(from, record.snapshots().keepAndList(list, record.now()));
-      return replies;
+      return record.snapshots().keepAndList(list, record.now());
     } else if (event instanceof Request.DropSnapshots drop) {
       record.snapshots().drop(drop);
     } else if (event instanceof Request.RemoveWorker dead) {
@@ -146,8 +145,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
     } else {
       release(now);
     }
-    reply(from, new Answer.Done());
-    return replies;
+    return new Answer.Done();
   }
 
   /** Answers a question about the training. */
@@ -164,7 +162,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    * A new attempt at a worker: older ones are fenced, the answer says where to continue. If another
    * shard gave the worker a later clock, the others no longer wait for it at the earlier ones.
    */
-  public List<ShardReply<T>> hello(Request.Hello hello, T from, long now) {
+  List<ShardReply<T>> hello(Request.Hello hello, T from, long now) {
     replies.clear();
     if (admits(hello, from)) {
       int worker = hello.worker();
@@ -182,7 +180,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    * that are there. What it had pushed stays. Its attempts so far are refused from now on; a newer
    * one is there again, with the clock of the slowest.
    */
-  public List<ShardReply<T>> remove(int worker, long now) {
+  List<ShardReply<T>> remove(int worker, long now) {
     replies.clear();
     if (worker >= 0 && worker < workers.size() && !workers.removed().get(worker)) {
       workers.removed().set(worker);
@@ -209,7 +207,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    *
    * @param newBudget in examples
    */
-  public void extend(long newBudget) {
+  void extend(long newBudget) {
     record.extend(newBudget);
     record.setGate(record.gate().shut());
     for (int worker = 0; worker < workers.size(); worker++) {
@@ -223,7 +221,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    *
    * @param newBudget in examples
    */
-  public List<ShardReply<T>> resume(long newBudget) {
+  List<ShardReply<T>> resume(long newBudget) {
     replies.clear();
     workers.forgetAttempts();
     List.copyOf(parked.keySet()).forEach(this::supersede);
@@ -236,12 +234,12 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    * Closes the gate until {@link #release}, for a cut through all shards: every worker comes to
    * wait with its next pull, at this shard or at another one. The training clock stands still.
    */
-  public void hold() {
+  void hold() {
     record.setGate(record.gate().hold());
   }
 
   /** Ends {@link #hold}: whoever may go goes. */
-  public List<ShardReply<T>> release(long now) {
+  List<ShardReply<T>> release(long now) {
     replies.clear();
     if (record.gate().held()) {
       record.setGate(record.gate().released(now));
@@ -341,7 +339,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
   }
 
   /** How far every worker is here, while the gate is held. */
-  public ShardCut cut() {
+  ShardCut cut() {
     BitSet waiting = new BitSet();
     for (ParkedPull<T> each : parked.values()) {
       int worker = each.pull().worker();
@@ -367,15 +365,13 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
             .filter(each -> each.since() > longWaitSince && now - each.since() > boundNanos)
             .min(Comparator.comparingLong(ParkedPull::since))
             .orElse(null);
-    longWaitSince = entry == null ? longWaitSince : entry.since();
-    return entry == null
-        ? null
-        : "worker %d has waited %d s for clock %d; waiting for workers %s"
-            .formatted(
-                entry.pull().worker(),
-                (now - entry.since()) / 1_000_000_000,
-                entry.pull().clock(),
-                waitingFor());
+    if (entry == null) {
+      return null;
+    }
+    longWaitSince = entry.since();
+    long seconds = (now - entry.since()) / 1_000_000_000;
+    return "worker %d has waited %d s for clock %d; waiting for workers %s"
+        .formatted(entry.pull().worker(), seconds, entry.pull().clock(), waitingFor());
   }
 
   private List<Integer> waitingFor() {

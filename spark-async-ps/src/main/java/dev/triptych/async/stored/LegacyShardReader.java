@@ -1,5 +1,6 @@
 package dev.triptych.async.stored;
 
+import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Message;
@@ -9,10 +10,18 @@ import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.shard.PagedVector;
 import dev.triptych.async.shard.Shard;
+import dev.triptych.core.model.InitialWeights;
+import dev.triptych.core.optimizer.Optimizers;
+import dev.triptych.core.optimizer.StepSize;
+import dev.triptych.core.state.DamagedStateException;
 import dev.triptych.core.state.StateReader;
 import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.training.StalenessHistogram;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -28,6 +37,15 @@ public final class LegacyShardReader {
 
   /** Its version, time, examples, bytes and staleness. */
   private static final int LONGS_PER_SNAPSHOT = 5;
+
+  /** Protocol version, message type, run ID and shard index. */
+  private static final int PREFIX_BYTES = 2 + Long.BYTES + Integer.BYTES;
+
+  private static final List<StepSize.Schedule> SCHEDULES =
+      List.of(
+          StepSize.Schedule.CONSTANT, StepSize.Schedule.INVERSE, StepSize.Schedule.INVERSE_SQRT);
+  private static final List<Consistency.Kind> KINDS =
+      List.of(Consistency.Kind.BSP, Consistency.Kind.SSP, Consistency.Kind.ASP);
 
   record Head(ShardSettings settings, long nextIndex, long now) {}
 
@@ -68,12 +86,49 @@ public final class LegacyShardReader {
 
   /** Reads all of a shard's state, and writes all of it. */
   public static void translate(StateReader in, StateWriter out) throws IOException {
-    ShardSettings settings = LegacyShardHeader.decode(in.readBytes(Integer.MAX_VALUE));
+    ShardSettings settings = readSettings(in.readBytes(Integer.MAX_VALUE));
     LegacyShardReader reader = new LegacyShardReader(in, out, settings);
     reader.write(Head.class, new Head(settings, in.readLong(), in.readLong()));
     reader.translateMachine();
     in.finish();
     out.finish();
+  }
+
+  /** Decodes the OPEN_RUN message that the state begins with, except for its initial weights. */
+  private static ShardSettings readSettings(byte[] message) throws DamagedStateException {
+    try {
+      ByteBuffer in =
+          ByteBuffer.wrap(message).order(ByteOrder.LITTLE_ENDIAN).position(PREFIX_BYTES);
+      return new ShardSettings(
+          in.getInt(),
+          in.getInt(),
+          Optimizers.of(readString(in), readDoubles(in)),
+          new StepSize(SCHEDULES.get(in.get()), in.getDouble()),
+          new Consistency(KINDS.get(in.get()), in.getInt()),
+          in.getLong(),
+          in.getLong(),
+          in.getLong(),
+          in.getInt(),
+          DelayRules.parse(readString(in)),
+          InitialWeights.zero());
+    } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+      throw new DamagedStateException("its settings are malformed");
+    }
+  }
+
+  private static String readString(ByteBuffer in) {
+    int length = in.getInt();
+    ByteBuffer bytes = in.slice(in.position(), length);
+    in.position(in.position() + length);
+    return StandardCharsets.UTF_8.decode(bytes).toString();
+  }
+
+  private static List<Double> readDoubles(ByteBuffer in) {
+    List<Double> values = new ArrayList<>();
+    for (int left = in.getInt(); left > 0; left--) {
+      values.add(in.getDouble());
+    }
+    return values;
   }
 
   private void translateMachine() throws IOException {

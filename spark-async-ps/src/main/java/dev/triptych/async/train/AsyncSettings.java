@@ -18,8 +18,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of the asynchronous trainer. Start at {@link #of}, which leaves everything else at its
- * default.
+ * Settings of the asynchronous trainer. {@link #of} leaves most of them at their defaults.
  *
  * @param run what all modes share
  * @param placement where the shards live
@@ -149,12 +148,6 @@ public record AsyncSettings(
         && !run.steps().local().sendsChanges();
   }
 
-  /** The same settings with another delay rule. */
-  public AsyncSettings withDelayRule(DelayRule other) {
-    return new AsyncSettings(
-        run, placement, consistency, traffic, other, durability, transport, sink);
-  }
-
   /** The same settings with another way to send gradients and weights. */
   public AsyncSettings withTraffic(Traffic other) {
     return new AsyncSettings(
@@ -165,24 +158,6 @@ public record AsyncSettings(
   public AsyncSettings withDurability(Durability other) {
     return new AsyncSettings(
         run, placement, consistency, traffic, delayRule, other, transport, sink);
-  }
-
-  /** Returns the same settings with other shards. */
-  public AsyncSettings withPlacement(ShardPlacement other) {
-    return new AsyncSettings(
-        run, other, consistency, traffic, delayRule, durability, transport, sink);
-  }
-
-  /** The same settings with another transport. */
-  public AsyncSettings withTransport(Transport other) {
-    return new AsyncSettings(
-        run, placement, consistency, traffic, delayRule, durability, other, sink);
-  }
-
-  /** The same settings, the final weights not collected: nothing of their size is on the driver. */
-  public AsyncSettings withWeightsTo(WeightsSink taker) {
-    return new AsyncSettings(
-        run, placement, consistency, traffic, delayRule, durability, transport, taker);
   }
 
   /** Who takes the final weights of a run before the servers forget them. */

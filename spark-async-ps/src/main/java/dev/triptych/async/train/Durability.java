@@ -33,11 +33,6 @@ public record Durability(
     return new Durability(1, null, null, false);
   }
 
-  /** Returns the same replicas for a run that is neither saved nor resumed. */
-  public Durability withoutCheckpoints() {
-    return new Durability(replicas, null, null, automaticBackups);
-  }
-
   /**
    * Returns the same for a run that continues from another directory, or with null from the start.
    */

@@ -5,10 +5,10 @@ import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Message.ShardId;
-import dev.triptych.async.protocol.Message.ShardRequest;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.replica.Coordinator;
 import dev.triptych.async.replica.Coordinator.Command;
+import dev.triptych.async.replica.Coordinator.Place;
 import dev.triptych.async.replica.Coordinator.Timeouts;
 import dev.triptych.async.server.ParameterServer;
 import dev.triptych.core.InvalidInputException;
@@ -18,13 +18,13 @@ import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.TransportException.ConnectionLostException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -54,12 +54,13 @@ final class RunCoordinator {
   private final ScheduledExecutorService ticks =
       ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-coordinator");
   private final Coordinator coordinator;
-  private final Set<String> asked = new HashSet<>();
-  private final Set<Command> underWay = new HashSet<>();
-  private final Set<String> listed = new HashSet<>();
+
+  // The questions to a server, and the commands, that have no answer yet.
+  private final Map<String, Future<?>> asked = new HashMap<>();
+  private final Map<Command, Future<?>> underWay = new HashMap<>();
+  private List<String> listed = List.of();
   private boolean wasReplicated;
-  private int numFailovers;
-  private int numRefusals;
+
   private long numTicks;
 
   /**
@@ -157,15 +158,13 @@ final class RunCoordinator {
   synchronized Answer located() {
     String failure = failure();
     return failure == null
-        ? new Answer.Places(coordinator.places().stream().map(Coordinator.Place::primary).toList())
+        ? new Answer.Places(coordinator.places().stream().map(Place::primary).toList())
         : new Rejected(Reason.UNKNOWN_RUN, failure);
   }
 
   private void tick() {
     try {
-      List<String> all = new ArrayList<>();
-      servers.get().forEach(address -> all.add(address.toString()));
-      tick(all, decommissioning.get());
+      tick(servers.get().stream().map(Address::toString).toList(), decommissioning.get());
     } catch (RuntimeException e) {
       LOG.error("the coordinator's periodic check failed", e);
     }
@@ -174,136 +173,87 @@ final class RunCoordinator {
   private synchronized void tick(List<String> current, List<Address> leaving) {
     long now = System.nanoTime();
     leaving.forEach(server -> coordinator.decommission(server.toString()));
-    for (String server : listed) {
-      if (!current.contains(server)) {
-        // Spark says that the executor is gone; one that is decommissioned may still hand over.
-        coordinator.removed(server, now);
+    // Spark says that these executors are gone; one that is decommissioned may still hand over.
+    listed.stream()
+        .filter(gone -> !current.contains(gone))
+        .forEach(gone -> coordinator.removed(gone, now));
+    listed = current;
+
+    // Each server is asked about its shards, and one that has none about the first.
+    List<Place> places = coordinator.places();
+    Map<String, List<Integer>> shardsByServer = new HashMap<>();
+    for (int shard = 0; shard < places.size(); shard++) {
+      for (String server : places.get(shard).servers()) {
+        shardsByServer.computeIfAbsent(server, key -> new ArrayList<>()).add(shard);
       }
     }
-    listed.clear();
-    listed.addAll(current);
-    Set<String> all = new HashSet<>();
     if (numTicks++ % TICKS_BETWEEN_OTHERS == 0) {
-      all.addAll(current);
+      current.forEach(server -> shardsByServer.putIfAbsent(server, List.of(0)));
     }
-    for (Coordinator.Place place : coordinator.places()) {
-      all.add(place.primary());
-      if (place.backup() != null) {
-        all.add(place.backup());
-      }
-    }
-    for (String server : all) {
-      if (asked.add(server)) {
-        ask(server, current.contains(server));
-      }
-    }
-    for (Command command : coordinator.tick(now)) {
-      if (underWay.add(command)) {
-        carryOut(command);
-      }
-    }
-    List<Coordinator.Failover> failovers = coordinator.failovers();
-    for (; numFailovers < failovers.size(); numFailovers++) {
-      Coordinator.Failover failover = failovers.get(numFailovers);
-      LOG.warn(
-          "parameter server {} was lost; shard {} failed over to {} after {} ms",
-          failover.lost(),
-          failover.shard(),
-          failover.promoted(),
-          TimeUnit.NANOSECONDS.toMillis(failover.nanos()));
-    }
-    List<String> refusals = coordinator.refusals();
-    for (; numRefusals < refusals.size(); numRefusals++) {
-      LOG.warn("{}", refusals.get(numRefusals));
-    }
-    wasReplicated |=
-        replicas > 1 && coordinator.places().stream().allMatch(place -> place.backup() != null);
+    asked.values().removeIf(Future::isDone);
+    shardsByServer.forEach(
+        (server, shards) -> asked.computeIfAbsent(server, key -> ask(server, shards, places)));
+
+    underWay.values().removeIf(Future::isDone);
+    coordinator.tick(now).forEach(command -> underWay.computeIfAbsent(command, this::carryOut));
+    wasReplicated |= replicas > 1 && places.stream().allMatch(place -> place.backup() != null);
     notifyAll();
   }
 
   /** How is a server, and what is it to the shards that should be there? */
-  private void ask(String server, boolean mayJoin) {
-    List<Integer> shards = new ArrayList<>();
-    List<Coordinator.Place> before = coordinator.places();
-    for (int shard = 0; shard < before.size(); shard++) {
-      Coordinator.Place place = before.get(shard);
-      if (server.equals(place.primary()) || server.equals(place.backup())) {
-        shards.add(shard);
-      }
-    }
-    if (shards.isEmpty()) {
-      shards.add(0);
-    }
+  private Future<?> ask(String server, List<Integer> shards, List<Place> places) {
+    boolean mayJoin = listed.contains(server);
     List<CompletableFuture<Answer>> answers = new ArrayList<>();
     for (int shard : shards) {
-      boolean replaceable = coordinator.isReplaceable(shard, server);
-      Request question = new Request.ReplicaStatus(replaceable);
+      Request question = new Request.ReplicaStatus(coordinator.isReplaceable(shard, server));
       answers.add(
-          call(server, shard, question)
+          call(server, shard, question, CALL_WAIT)
               .whenComplete(
-                  (answer, failure) -> heard(server, shard, before, mayJoin, answer, failure)));
+                  (answer, failure) ->
+                      heard(server, shard, places.get(shard), mayJoin, answer, failure)));
     }
-    CompletableFuture<Void> unused =
-        CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-            .whenComplete(
-                (done, failure) -> {
-                  synchronized (this) {
-                    asked.remove(server);
-                  }
-                });
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
   }
 
   private synchronized void heard(
       String server,
       int shard,
-      List<Coordinator.Place> before,
+      Place before,
       boolean mayJoin,
       @Nullable Answer answer,
       @Nullable Throwable failure) {
     long now = System.nanoTime();
-    if (answer == null) {
-      if (isLost(failure)) {
-        coordinator.refused(server, now);
+    if (answer != null) {
+      if (mayJoin) {
+        coordinator.join(server, now);
       }
-      return;
-    }
-    if (mayJoin) {
-      coordinator.join(server, now);
-    }
-    if (coordinator.heard(server, shard, before.get(shard), answer, now)) {
-      LOG.info("parameter server {} is leaving", server);
+      coordinator.heard(server, shard, before, answer, now);
+    } else if (failure instanceof ConnectionLostException) {
+      coordinator.refused(server, now);
     }
   }
 
-  private void carryOut(Command command) {
+  private Future<?> carryOut(Command command) {
     LOG.info("{}", command);
-    CompletableFuture<Answer> unused =
-        call(command.server(), command.shard(), command.request())
-            .whenComplete(
-                (answer, failure) -> {
-                  synchronized (this) {
-                    underWay.remove(command);
-                    boolean done =
-                        command.request() instanceof Request.Retire
-                            ? answer instanceof Answer.Done
-                            : answer instanceof Answer.ReplicaState state
-                                && state.role() == Answer.Role.PRIMARY
-                                && state.epoch() >= command.epoch();
-                    if (done) {
-                      coordinator.done(command, System.nanoTime());
-                    }
-                  }
-                });
+    return call(command.server(), command.shard(), command.request(), CALL_WAIT)
+        .thenAccept(answer -> answered(command, answer));
   }
 
-  private CompletableFuture<Answer> call(String server, int shard, Request request) {
+  private synchronized void answered(Command command, Answer answer) {
+    boolean isDone =
+        command.request() instanceof Request.Retire
+            ? answer instanceof Answer.Done
+            : answer instanceof Answer.ReplicaState state
+                && state.role() == Answer.Role.PRIMARY
+                && state.epoch() >= command.epoch();
+    if (isDone) {
+      coordinator.done(command, System.nanoTime());
+    }
+  }
+
+  private CompletableFuture<Answer> call(String server, int shard, Request request, Duration wait) {
     return ParameterServer.askOnce(
-        endpoint, Address.parse(server), request.to(new ShardId(run, shard)), CALL_WAIT);
-  }
-
-  private static boolean isLost(@Nullable Throwable failure) {
-    return failure instanceof ConnectionLostException
-        || (failure != null && failure.getCause() instanceof ConnectionLostException);
+        endpoint, Address.parse(server), request.to(new ShardId(run, shard)), wait);
   }
 
   /** Watches no more, and forgets the run on every server that has a replica. */
@@ -313,8 +263,7 @@ final class RunCoordinator {
     synchronized (this) {
       for (String server : coordinator.liveServers()) {
         for (int shard = 0; shard < coordinator.places().size(); shard++) {
-          ShardRequest close = new Request.CloseRun().to(new ShardId(run, shard));
-          answers.add(ParameterServer.askOnce(endpoint, Address.parse(server), close, maxWait));
+          answers.add(call(server, shard, new Request.CloseRun(), maxWait));
         }
       }
     }

@@ -45,17 +45,12 @@ public record ShardPlacement(
 
   /** Returns the default, which is one shard in the driver until a plan replaces it. */
   public static ShardPlacement planned() {
-    return planned(1, Deployment.DRIVER);
+    return planned(1, Deployment.DRIVER, 1);
   }
 
-  /** Returns the placement of a plan. */
-  public static ShardPlacement planned(int shards, Deployment deployment) {
-    return new ShardPlacement(shards, deployment, List.of(), List.of(), true, 1);
-  }
-
-  /** Returns the same placement for shards that need the memory of this many servers. */
-  public ShardPlacement withMinServers(int count) {
-    return new ShardPlacement(shards, deployment, addresses, spares, isPlanned, count);
+  /** Returns the placement of a plan, whose shards need the memory of so many servers. */
+  public static ShardPlacement planned(int shards, Deployment deployment, int minServers) {
+    return new ShardPlacement(shards, deployment, List.of(), List.of(), true, minServers);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.triptych.async.train;
 
-import dev.triptych.async.worker.LocalData;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.SharedWeights.SingleExamples;
 import dev.triptych.core.data.BatchSampler;
@@ -103,17 +102,13 @@ final class SharedWorker {
 
   /** Behind a lock every worker has a copy of what it reads. */
   private LongFunction<MiniBatch> miniBatches() {
-    LocalData data = new LocalData(shared.objective, 1);
     if (shared.frequency != null) {
-      return data.sparse(null, shared.frequency).over(sampler);
+      return MiniBatch.sparse(shared.objective, 1, null, shared.frequency).over(sampler);
     }
     double[] live = shared.weights.live();
-    return data.dense(
-            run.batchSize() == 0
-                ? (double) worker.rows().numRows() * worker.numWorkers() / shared.data.numRows()
-                : 1,
-            lock == null ? live : new double[live.length])
-        .over(sampler);
+    double[] read = lock == null ? live : new double[live.length];
+    double scale = WorkerRounds.scale(worker, run, shared.data.numRows());
+    return MiniBatch.dense(shared.objective, 1, scale, read).over(sampler);
   }
 
   /** One step w ← w − αg; false if g is not finite. */

@@ -9,7 +9,6 @@ import dev.triptych.async.worker.SharedWeights;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.Setting;
-import dev.triptych.core.SettingMessage;
 
 /** How gradients of an asynchronous run reach the weights. */
 public enum Transport implements OptionName {
@@ -38,21 +37,24 @@ public enum Transport implements OptionName {
     if (this == SOCKET) {
       return;
     }
-    SettingMessage transport = new SettingMessage("%s %s", Setting.TRANSPORT, optionName());
+
     require(
         consistency.kind() == Consistency.Kind.ASP,
-        "%s: shared memory has no synchronization; expected %s asp, got %s",
-        transport,
+        "%s %s: shared memory has no synchronization; expected %s asp, got %s",
+        Setting.TRANSPORT,
+        optionName(),
         Setting.CONSISTENCY,
         consistency.kind().optionName());
     require(
         delayRule.equals(DelayRules.none()),
-        "%s: there are no delay rules in shared memory",
-        transport);
+        "%s %s: there are no delay rules in shared memory",
+        Setting.TRANSPORT,
+        optionName());
     require(
         SharedWeights.OPTIMIZERS.contains(optimizer),
-        "%s: expected %s %s, got %s",
-        transport,
+        "%s %s: expected %s %s, got %s",
+        Setting.TRANSPORT,
+        optionName(),
         Setting.OPTIMIZER,
         String.join(" or ", SharedWeights.OPTIMIZERS),
         optimizer);

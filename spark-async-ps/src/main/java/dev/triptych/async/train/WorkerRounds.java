@@ -1,6 +1,5 @@
 package dev.triptych.async.train;
 
-import dev.triptych.async.worker.LocalData;
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.data.CompactBlock;
@@ -39,19 +38,23 @@ interface WorkerRounds {
     if (run.steps().local().sendsChanges()) {
       return new ReplicaRounds(objective, run, worker, saved.get());
     }
-    LocalData data = new LocalData(objective, traffic.pushEvery());
+    int pushEvery = traffic.pushEvery();
     if (worker.compact() != null) {
       return owner -> {
         CompactBlock compact = Objects.requireNonNull(owner.compact());
-        return data.sparse(compact.features(), compact.frequency());
+        return MiniBatch.sparse(objective, pushEvery, compact.features(), compact.frequency());
       };
     }
+    double[] weights = new double[objective.model().numParameters()];
     LeasedSteps.Maker<MiniBatch> dense =
-        data.dense(
-            run.batchSize() == 0
-                ? (double) worker.rows().numRows() * worker.numWorkers() / numRows
-                : 1,
-            new double[objective.model().numParameters()]);
+        MiniBatch.dense(objective, pushEvery, scale(worker, run, numRows), weights);
     return owner -> dense;
+  }
+
+  /** Returns the factor by which a full local batch counts in proportion to its rows. */
+  static double scale(Worker worker, RunSettings run, long numRows) {
+    return run.batchSize() == 0
+        ? (double) worker.rows().numRows() * worker.numWorkers() / numRows
+        : 1;
   }
 }

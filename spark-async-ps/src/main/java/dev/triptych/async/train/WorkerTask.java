@@ -4,7 +4,7 @@ import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
-import dev.triptych.async.client.ShardCalls;
+import dev.triptych.async.client.Shards;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.worker.GradientCompressor;
@@ -85,7 +85,7 @@ record WorkerTask(
     GradientCompressor compressor = traffic.compressor(location.numParameters(), kktBound(run));
     ParameterClient servers =
         new ParameterClient(
-            new ShardCalls(endpoint, location, run.maxWait().plus(SLACK), true),
+            Shards.nearest(endpoint, location, run.maxWait().plus(SLACK)),
             location.partition(),
             worker.index(),
             attempt,

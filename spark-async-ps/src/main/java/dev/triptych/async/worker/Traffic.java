@@ -41,11 +41,6 @@ public record Traffic(
     return new Traffic(ValueFormat.FLOAT64, false, 1);
   }
 
-  /** The same with another format of values. */
-  public Traffic withValues(ValueFormat other) {
-    return new Traffic(other, kktFilter, pushEvery, sparseMessages);
-  }
-
   /** Returns the same traffic with sparse or dense messages. */
   public Traffic withSparseMessages(boolean areSparse) {
     return new Traffic(values, kktFilter, pushEvery, areSparse);

@@ -64,7 +64,7 @@ class BusyExecutorIT {
                   1,
                   Stragglers.none(),
                   Duration.ofSeconds(1)),
-              ShardPlacement.planned(2, Deployment.EXECUTORS).withMinServers(2),
+              ShardPlacement.planned(2, Deployment.EXECUTORS, 2),
               Consistency.asp());
       assertThatThrownBy(() -> new RunServers(spark, needsBoth, 10, null).close())
           .hasMessageContaining("2 executors with a parameter server, only 1 registered");

@@ -7,7 +7,7 @@ import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
-import dev.triptych.async.client.ShardCalls;
+import dev.triptych.async.client.Shards;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer;
@@ -69,7 +69,7 @@ class LocalCallsIT {
 
   private ParameterClient worker(int number, Duration maxWait) {
     return new ParameterClient(
-        new ShardCalls(endpoint, run, maxWait, true), run.partition(), number, 0, null);
+        Shards.nearest(endpoint, run, maxWait), run.partition(), number, 0, null);
   }
 
   @Test
@@ -82,7 +82,7 @@ class LocalCallsIT {
     DriverClient.join(second.pull(0, null, new double[2]));
     DriverClient.join(waiting);
     Answer.Weights before =
-        new ShardCalls(endpoint, run, MAX_WAIT, true)
+        Shards.nearest(endpoint, run, MAX_WAIT)
             .ask(
                 0,
                 new Request.FetchWeights(Request.FetchWeights.NOW, Selection.all()),
@@ -106,11 +106,13 @@ class LocalCallsIT {
   void valuesAreRoundedWithAndWithoutSockets(boolean callsLocally) throws InterruptedException {
     ParameterClient first =
         new ParameterClient(
-            new ShardCalls(endpoint, run, MAX_WAIT, callsLocally),
+            callsLocally
+                ? Shards.nearest(endpoint, run, MAX_WAIT)
+                : Shards.remote(endpoint, run, MAX_WAIT),
             run.partition(),
             0,
             0,
-            Traffic.plain().withValues(ValueFormat.INT8).compressor(2, 0));
+            new Traffic(ValueFormat.INT8, false, 1).compressor(2, 0));
     ParameterClient second = worker(1, MAX_WAIT);
     double[] weights = new double[2];
     var waiting = first.pull(0, null, weights);

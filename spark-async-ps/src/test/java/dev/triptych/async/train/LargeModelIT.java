@@ -3,6 +3,7 @@ package dev.triptych.async.train;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
+import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.data.ExampleBlock;
@@ -71,12 +72,15 @@ class LargeModelIT {
             .train(
                 objective,
                 data,
-                AsyncSettings.of(
+                Problems.with(
+                    AsyncSettings.of(
                         Problems.settings(WORKERS, 3, 50, 0.1, new AdaGrad()),
                         2,
                         Deployment.EXECUTORS,
-                        Consistency.asp())
-                    .withWeightsTo(WeightsSink.none()),
+                        Consistency.asp()),
+                    DelayRules.none(),
+                    Transport.SOCKET,
+                    WeightsSink.none()),
                 ProgressListener.SILENT);
     assertThat(run.settings()).containsEntry("gradients", "sparse");
     assertThat(run.finalObjective()).isLessThan(Math.log(2) * 0.95);

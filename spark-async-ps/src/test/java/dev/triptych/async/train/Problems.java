@@ -1,5 +1,7 @@
 package dev.triptych.async.train;
 
+import dev.triptych.async.consistency.DelayRule;
+import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
@@ -160,5 +162,18 @@ final class Problems {
     long[] rows = blocks.stream().mapToLong(ExampleBlock::numRows).toArray();
     long stored = blocks.stream().mapToLong(ExampleBlock::numStored).sum();
     return TrainingData.of(rdd, numFeatures, rows, stored, 1);
+  }
+
+  static AsyncSettings with(
+      AsyncSettings settings, DelayRule rule, Transport transport, @Nullable WeightsSink sink) {
+    return new AsyncSettings(
+        settings.run(),
+        settings.placement(),
+        settings.consistency(),
+        settings.traffic(),
+        rule,
+        settings.durability(),
+        transport,
+        sink);
   }
 }

@@ -217,8 +217,11 @@ class SharedMemoryIT {
     RunSettings sgd = Problems.settings(2, 1, 10, 0.1, new Sgd());
     assertRefused(AsyncSettings.of(sgd, 1, Deployment.DRIVER, Consistency.bsp()), "--consistency");
     assertRefused(
-        AsyncSettings.of(sgd, 1, Deployment.DRIVER, Consistency.asp())
-            .withDelayRule(DelayRules.parse("inverse")),
+        Problems.with(
+            AsyncSettings.of(sgd, 1, Deployment.DRIVER, Consistency.asp()),
+            DelayRules.parse("inverse"),
+            Transport.SOCKET,
+            null),
         "delay rules");
     RunSettings momentum = Problems.settings(2, 1, 10, 0.1, new Momentum(0.9));
     assertRefused(
@@ -233,7 +236,11 @@ class SharedMemoryIT {
   private static void assertRefused(AsyncSettings settings, String message) {
     for (Transport transport : SHARED) {
       assertThatThrownBy(
-              () -> train(LOGISTIC, Problems.logistic(2, 20), settings.withTransport(transport)))
+              () ->
+                  train(
+                      LOGISTIC,
+                      Problems.logistic(2, 20),
+                      Problems.with(settings, settings.delayRule(), transport, null)))
           .isInstanceOf(InvalidInputException.class)
           .hasMessageContaining("--transport " + transport.optionName())
           .hasMessageContaining(message);
@@ -245,7 +252,11 @@ class SharedMemoryIT {
     return train(
         objective,
         blocks,
-        AsyncSettings.of(run, 1, Deployment.DRIVER, Consistency.asp()).withTransport(transport));
+        Problems.with(
+            AsyncSettings.of(run, 1, Deployment.DRIVER, Consistency.asp()),
+            DelayRules.none(),
+            transport,
+            null));
   }
 
   private static TrainingRun train(

@@ -81,9 +81,9 @@ class SilentWorkersTest {
     assertThat(next(300)).isEmpty();
     assertThat(next(300 + MAX)).isEmpty();
     assertThat(next(301 + MAX)).containsExactly(0);
-    shard.remove(0, 402);
+    shard.take(new Request.RemoveWorker(0), 0, 0, 402);
 
-    shard.hello(new Request.Hello(0, 1, 0), 0, 0);
+    shard.take(new Request.Hello(0, 1, 0), 0, 0, 0);
     shard.pull(new Request.Pull(0, 1, 0, Selection.all()), 0, 500);
     push(1, 1);
     push(2, 1);
@@ -100,10 +100,10 @@ class SilentWorkersTest {
     }
     assertThat(next(0)).isEmpty();
     assertThat(next(MAX + 1)).containsExactly(0);
-    shard.remove(0, MAX + 1);
+    shard.take(new Request.RemoveWorker(0), 0, 0, MAX + 1);
     assertThat(silent.missing(shard.status())).containsExactly(0);
 
-    shard.hello(new Request.Hello(0, 1, 0), 0, 0);
+    shard.take(new Request.Hello(0, 1, 0), 0, 0, 0);
     shard.pull(new Request.Pull(0, 1, 0, Selection.all()), 0, 200);
     shard.push(
         new Request.Push(0, 1, 0, 0, 1, Gradient.dense(new double[] {1}), Selection.all()), 0, 200);

@@ -39,13 +39,13 @@ class TrafficIT {
     long bytes = plain.bytesSent();
     assertThat(saved(plain)).as("keys alone").isGreaterThan(bytes / 8);
 
-    TrainingRun float32 = train(Traffic.plain().withValues(ValueFormat.FLOAT32), new AdaGrad());
+    TrainingRun float32 = train(new Traffic(ValueFormat.FLOAT32, false, 1), new AdaGrad());
     assertThat(float32.bytesSent()).isLessThan(bytes * 65 / 100);
     assertThat(float32.finalObjective())
         .isBetween(plain.finalObjective() - 1e-5, plain.finalObjective() + 1e-5);
     assertThat(float32.settings()).containsEntry("wire", "float32");
 
-    TrainingRun int8 = train(Traffic.plain().withValues(ValueFormat.INT8), new AdaGrad());
+    TrainingRun int8 = train(new Traffic(ValueFormat.INT8, false, 1), new AdaGrad());
     assertThat(int8.bytesSent()).isLessThan(bytes * 52 / 100);
     assertThat(int8.finalObjective()).isLessThan(plain.finalObjective() + 0.01);
   }
@@ -109,7 +109,7 @@ class TrafficIT {
   @Tag("slow")
   void coalescedPushesSaveBytesWithEveryOtherWayToSendLess() {
     RunSettings run = Problems.settings(3, 12, 8, 0.5, new AdaGrad());
-    for (Traffic traffic : List.of(Traffic.plain(), Traffic.plain().withValues(ValueFormat.INT8))) {
+    for (Traffic traffic : List.of(Traffic.plain(), new Traffic(ValueFormat.INT8, false, 1))) {
       TrainingRun each = train(OBJECTIVE, BLOCKS, run, Consistency.bsp(), traffic);
       TrainingRun coalesced =
           train(

@@ -75,8 +75,8 @@ class GradientCompressorPropertyTest {
   @Example
   void errorFeedbackReachesTheOptimumAndNoMemoryDoesNot() {
     double exact = distance(Traffic.plain(), true);
-    double int8 = distance(Traffic.plain().withValues(ValueFormat.INT8), true);
-    double forgetful = distance(Traffic.plain().withValues(ValueFormat.INT8), false);
+    double int8 = distance(new Traffic(ValueFormat.INT8, false, 1), true);
+    double forgetful = distance(new Traffic(ValueFormat.INT8, false, 1), false);
     assertThat(exact).isLessThan(1e-3);
     assertThat(int8).isLessThan(1e-3);
     assertThat(forgetful).isGreaterThan(0.1);

@@ -78,9 +78,11 @@ class SharedWeightsTest {
       int batch,
       @Nullable FeatureFrequency frequency) {
     SharedWeights weights = new SharedWeights(new double[FEATURES + 1], optimizer);
-    LocalData data = new LocalData(objective, 1);
+
     LongFunction<MiniBatch> batches =
-        (frequency == null ? data.dense(1, weights.live()) : data.sparse(null, frequency))
+        (frequency == null
+                ? MiniBatch.dense(objective, 1, 1, weights.live())
+                : MiniBatch.sparse(objective, 1, null, frequency))
             .over(new BatchStream(BlockSource.of(block), batch, SEED, 0));
     for (long step = 0; step < STEPS; step++) {
       MiniBatch next = batches.apply(step);

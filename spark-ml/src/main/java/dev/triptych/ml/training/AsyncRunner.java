@@ -25,6 +25,7 @@ import dev.triptych.core.virtual.Costs;
 import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
+import dev.triptych.ml.training.ModeRunner.Backend;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.transport.Address;
@@ -153,9 +154,9 @@ public final class AsyncRunner extends ModeRunner {
             servers == null
                 ? placement(served)
                 : ShardPlacement.planned(
-                        servers.numShards(),
-                        plan.hasServersOnExecutors() ? Deployment.EXECUTORS : Deployment.DRIVER)
-                    .withMinServers(servers.minServers()),
+                    servers.numShards(),
+                    plan.hasServersOnExecutors() ? Deployment.EXECUTORS : Deployment.DRIVER,
+                    servers.minServers()),
             consistency(),
             new Traffic(
                 served.get(Keys.WIRE),
