@@ -57,7 +57,10 @@ class LayeringTest {
               "dev.triptych.gossip.pairing..",
               "dev.triptych.gossip.rounds..")
           .or(nameMatching("dev\\.triptych\\.async\\.api\\.(ServerFunctions?|Slice)(\\$.*)?"))
-          .or(nameMatching("dev\\.triptych\\.spark\\.exchange\\.(RingPlan|Vector)(\\$.*)?"))
+          .or(nameMatching("dev\\.triptych\\.spark\\.allreduce\\.RingPlan"))
+          .or(
+              nameMatching(
+                  "dev\\.triptych\\.sync\\.(SynchronousTraining|QuasiNewton|Svrg|\\w+Sgd|\\w+Gradient|FirstArrivals)(\\$.*)?"))
           .as("belong to the pure algorithms");
 
   private static final DescribedPredicate<JavaClass> THREADS_SOCKETS_AND_SPARK =

@@ -2,9 +2,10 @@ package dev.triptych.sync;
 
 import static dev.triptych.core.Arguments.check;
 
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Which K of N workers' mini-batches make up each step: the first that are ready (Chen, Monga,
@@ -15,72 +16,47 @@ import java.util.List;
 final class FirstArrivals {
   private final int numWorkers;
   private final int numUsed;
-  private final boolean[] arrived;
-  private int numArrived;
+  private final Set<Integer> arrived = new TreeSet<>();
   private long current;
   private List<Integer> latest = List.of();
 
-  /**
-   * @param numWorkers N
-   * @param numUsed K, from 1 to N
-   * @param firstStep 0 unless the run resumes
-   */
+  /** Takes the first {@code numUsed}, from a first step that is 0 unless the run resumes. */
   FirstArrivals(int numWorkers, int numUsed, long firstStep) {
-    this.current = firstStep;
     check(numUsed >= 1 && numUsed <= numWorkers, "the first %s of %s", numUsed, numWorkers);
     this.numWorkers = numWorkers;
     this.numUsed = numUsed;
-    this.arrived = new boolean[numWorkers];
+    this.current = firstStep;
   }
 
   /**
-   * A worker's mini-batch of a step is ready.
+   * Notes that a worker's mini-batch of a step is ready, and returns true if that decides the step.
    *
-   * @return whether the step is decided with it
    * @throws IllegalArgumentException if there is no such worker, or the step cannot have begun
    */
   boolean arrive(int worker, long step) {
-    if (worker < 0 || worker >= numWorkers || step < 0 || step > current) {
-      throw new IllegalArgumentException(
-          "worker " + worker + " is at step " + step + ", the others at " + current);
-    }
-    if (step < current || arrived[worker]) {
+    boolean isPossible = worker >= 0 && worker < numWorkers && step >= 0 && step <= current;
+    check(isPossible, "worker %s is at step %s, the others at %s", worker, step, current);
+    if (step < current || !arrived.add(worker) || arrived.size() < numUsed) {
       return false;
     }
-    arrived[worker] = true;
-    numArrived++;
-    if (numArrived < numUsed) {
-      return false;
-    }
-    latest = workers(true);
-    Arrays.fill(arrived, false);
-    numArrived = 0;
+    latest = List.copyOf(arrived);
+    arrived.clear();
     current++;
     return true;
   }
 
-  /** The step that is not decided yet. */
+  /** Returns the step that is not decided yet. */
   long current() {
     return current;
   }
 
-  /** Whose mini-batches make up the step before the current one, ascending. */
+  /** Returns whose mini-batches make up the step before the current one, ascending. */
   List<Integer> latest() {
     return latest;
   }
 
-  /** Whose mini-batches of the current step are not ready, ascending. */
+  /** Returns whose mini-batches of the current step are not ready, ascending. */
   List<Integer> missing() {
-    return workers(false);
-  }
-
-  private List<Integer> workers(boolean ready) {
-    List<Integer> workers = new ArrayList<>();
-    for (int worker = 0; worker < numWorkers; worker++) {
-      if (arrived[worker] == ready) {
-        workers.add(worker);
-      }
-    }
-    return List.copyOf(workers);
+    return IntStream.range(0, numWorkers).filter(each -> !arrived.contains(each)).boxed().toList();
   }
 }

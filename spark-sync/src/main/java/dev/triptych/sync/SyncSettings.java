@@ -112,51 +112,34 @@ public record SyncSettings(
     this(run, algorithm, Aggregation.TREE, true, 0, 1, 0, stop, null, null, null);
   }
 
-  /** The same with another aggregation. */
+  /** Returns the same with another aggregation. */
   public SyncSettings with(Aggregation other) {
-    return new SyncSettings(
-        run,
-        algorithm,
-        other,
-        weightsWanted,
-        backupWorkers,
-        localSteps,
-        localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
-        planned);
+    return copy(other, weightsWanted, checkpoints, resumeFrom);
   }
 
-  /** The same, final weights left where they are. */
+  /** Returns the same for a run that leaves its final weights where they are. */
   public SyncSettings withoutWeights() {
-    return new SyncSettings(
-        run,
-        algorithm,
-        aggregation,
-        false,
-        backupWorkers,
-        localSteps,
-        localPasses,
-        stop,
-        checkpoints,
-        resumeFrom,
-        planned);
+    return copy(aggregation, false, checkpoints, resumeFrom);
   }
 
   /** Returns these settings with checkpoints to write and to resume from; either may be null. */
   public SyncSettings withDurability(@Nullable Checkpoints saving, @Nullable String resumingFrom) {
+    return copy(aggregation, weightsWanted, saving, resumingFrom);
+  }
+
+  private SyncSettings copy(
+      Aggregation how, boolean wanted, @Nullable Checkpoints saving, @Nullable String from) {
     return new SyncSettings(
         run,
         algorithm,
-        aggregation,
-        weightsWanted,
+        how,
+        wanted,
         backupWorkers,
         localSteps,
         localPasses,
         stop,
         saving,
-        resumingFrom,
+        from,
         planned);
   }
 

@@ -8,7 +8,7 @@ import java.io.Serializable;
 
 /**
  * Where a synchronous algorithm has its sums computed: in Spark jobs ({@code JobWorkers}), in tasks
- * that stay ({@code TaskWorkers}), from partitioned columns ({@code ColumnWorker}), or in a loop.
+ * that stay ({@code TaskWorkers}), on a slice of the weights ({@code SliceWorker}), or in a loop.
  */
 interface Workers {
   /**

@@ -45,6 +45,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.spark.SparkConf;
 import org.apache.spark.SparkContext;
 import org.apache.spark.scheduler.SparkListener;
 import org.apache.spark.scheduler.SparkListenerTaskStart;
@@ -186,6 +187,22 @@ class ModelParallelIT {
                 assertThat(point.progress().bytes()).isEqualTo(bytesPerValue * values);
               }
             });
+  }
+
+  @Test
+  void weightsBeyondTheLimitOnResultsReachTheDriver() {
+    TrainingData data = load(rows(LabelKind.CLASS, ROWS, 100_000, 200), WORKERS);
+    Objective objective = new Objective(new Softmax(CLASSES, 100_000, true), 1e-2);
+    SyncSettings settings = settings(Algorithm.SGD, "sgd", 1);
+    double[] expected = train(objective, data, settings).collectedWeights();
+    SparkConf conf = data.blocks().context().conf();
+
+    conf.set("spark.driver.maxResultSize", "200k");
+    try {
+      assertThat(train(objective, data, settings).weights()).isEqualTo(expected);
+    } finally {
+      conf.remove("spark.driver.maxResultSize");
+    }
   }
 
   @Test

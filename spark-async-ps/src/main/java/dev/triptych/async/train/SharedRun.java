@@ -83,12 +83,7 @@ final class SharedRun extends AsyncRun implements AutoCloseable {
   SharedRun(
       Objective objective, TrainingData data, AsyncSettings settings, ProgressListener progress) {
     super(objective, data, settings, progress);
-    gang =
-        new Gang(
-            data.blocks().context(),
-            run.numWorkers(),
-            run.maxWait(),
-            slots -> WorkerGroup.of(data, slots));
+    gang = new Gang(data.blocks().context(), run, slots -> WorkerGroup.of(data, slots));
     frequency = isSparse ? data.collectedFrequency() : null;
     batchSizes = new int[run.numWorkers()];
     for (int worker = 0; worker < batchSizes.length; worker++) {

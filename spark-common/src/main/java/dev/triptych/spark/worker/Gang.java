@@ -43,31 +43,15 @@ public final class Gang {
   }
 
   /**
-   * Waits until the application has executors.
+   * Waits until the application has executors. The run's workers may use {@link LentCores}.
    *
-   * @param maxWait how long the tasks wait for each other
    * @param grouping packs the workers into at most the given number of tasks
    */
-  public Gang(
-      SparkContext spark, int numWorkers, Duration maxWait, IntFunction<WorkerGroup> grouping) {
-    this(spark, numWorkers, 1, maxWait, grouping);
-  }
-
-  /** The same for the workers of a run, which may use {@link LentCores}. */
   public Gang(SparkContext spark, RunSettings run, IntFunction<WorkerGroup> grouping) {
-    this(spark, run.numWorkers(), run.steps().cores(), run.maxWait(), grouping);
-  }
-
-  private Gang(
-      SparkContext spark,
-      int numWorkers,
-      int coresPerWorker,
-      Duration maxWait,
-      IntFunction<WorkerGroup> grouping) {
-    this.coresPerWorker = coresPerWorker;
+    this.coresPerWorker = run.steps().cores();
     this.spark = spark;
-    this.numWorkers = numWorkers;
-    this.maxWait = maxWait;
+    this.numWorkers = run.numWorkers();
+    this.maxWait = run.maxWait();
     this.grouping = grouping;
     this.numSlots = Math.min(numWorkers, TaskSlots.await(spark, numWorkers, maxWait));
   }

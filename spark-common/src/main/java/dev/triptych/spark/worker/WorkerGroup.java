@@ -18,7 +18,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.function.Function;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.SimpleFutureAction;
@@ -32,7 +33,6 @@ import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.runtime.AbstractFunction1;
 import scala.runtime.BoxedUnit;
-import scala.util.Try;
 
 /**
  * N logical workers hosted by S ≤ N Spark tasks, so that all workers run at the same time whatever
@@ -160,21 +160,21 @@ public final class WorkerGroup {
 
   /** Runs the body in every task and returns the tasks' results in task order; a Spark job. */
   public <R> List<R> run(TaskBody<R> body) throws InterruptedException {
-    return run(body, numTasks(), Function.identity());
+    List<R> results = new ArrayList<>(Collections.nCopies(numTasks(), null));
+    run(body, numTasks(), results::set);
+    return results;
   }
 
   /**
-   * Runs the body in every task, each as a Spark job of its own, and returns the tasks' results in
-   * task order. For tasks that need each other: when an executor dies with shuffle output that its
-   * examples came through, Spark runs the whole stage again, and in one job that would start anew
-   * also the tasks that are well. If a task fails for good the others are cancelled.
+   * Runs the body in every task, each as a Spark job of its own. For tasks that need each other:
+   * when an executor dies with shuffle output that its examples came through, Spark runs the whole
+   * stage again, and in one job that would start anew also the tasks that are well. If a task fails
+   * for good the others are cancelled.
    *
-   * @param onArrival makes of a task's result what is kept of it; called on this thread, in the
-   *     order in which tasks end
+   * @param onArrival gets the results on this thread, in the order in which tasks end
    */
-  public <R, K> List<K> runApart(TaskBody<R> body, Function<R, K> onArrival)
-      throws InterruptedException {
-    return run(body, 1, onArrival);
+  public <R> void runApart(TaskBody<R> body, Consumer<R> onArrival) throws InterruptedException {
+    run(body, 1, (task, result) -> onArrival.accept(result));
   }
 
   /**
@@ -182,60 +182,52 @@ public final class WorkerGroup {
    * or may exit before the driver has fetched it. A gang's tasks therefore send it themselves.
    */
   @SuppressWarnings("unchecked")
-  private <R, K> List<K> run(TaskBody<R> body, int tasksPerJob, Function<R, K> onArrival)
+  private <R> void run(TaskBody<R> body, int tasksPerJob, BiConsumer<Integer, R> onArrival)
       throws InterruptedException {
     SparkContext spark = workers.context();
     if (!isGang || !Decommissioning.isEnabled(spark.conf())) {
-      return submit(body, tasksPerJob, onArrival);
+      submit(body, tasksPerJob, onArrival);
+      return;
     }
     BlockStore store = BlockStore.create(spark);
     try {
-      return submit(
+      submit(
           hosted -> store.send(body.run(hosted)),
           tasksPerJob,
-          index -> onArrival.apply((R) store.receive(index)));
+          (task, index) -> onArrival.accept(task, (R) store.receive(index)));
     } finally {
       store.remove(spark);
     }
   }
 
-  private <R, K> List<K> submit(TaskBody<R> body, int tasksPerJob, Function<R, K> onArrival)
+  private <R> void submit(TaskBody<R> body, int tasksPerJob, BiConsumer<Integer, R> onArrival)
       throws InterruptedException {
-    record JobEnd(List<Object> tasks, Try<BoxedUnit> outcome) {}
-    List<R> arrived = new ArrayList<>(Collections.nCopies(numTasks(), null));
-    List<K> kept = new ArrayList<>(Collections.nCopies(numTasks(), null));
-    List<SimpleFutureAction<BoxedUnit>> started = new ArrayList<>();
-    BlockingQueue<JobEnd> ends = new LinkedBlockingQueue<>();
     SparkContext spark = workers.context();
+    List<SimpleFutureAction<BoxedUnit>> jobs = new ArrayList<>();
+    // One for each result, and one for each job's end, which throws what the job failed with.
+    BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
     try {
-      for (int[] partitions : GroupedRdd.consecutive(numTasks(), tasksPerJob)) {
-        List<Object> tasks = Arrays.stream(partitions).<Object>mapToObj(task -> task).toList();
+      for (int[] tasks : GroupedRdd.consecutive(numTasks(), tasksPerJob)) {
+        List<Object> partitions = Arrays.stream(tasks).<Object>mapToObj(task -> task).toList();
         SimpleFutureAction<BoxedUnit> job =
             spark.submitJob(
                 workers.rdd(),
                 new RunBody<>(NetworkMeasurement.metered(body)),
-                CollectionConverters.asScala(tasks).toSeq(),
+                CollectionConverters.asScala(partitions).toSeq(),
                 (position, result) -> {
-                  arrived.set(partitions[(Integer) position], result);
+                  events.add(() -> onArrival.accept(tasks[(Integer) position], result));
                   return BoxedUnit.UNIT;
                 },
                 () -> BoxedUnit.UNIT);
-        job.onComplete(
-            outcome -> ends.add(new JobEnd(tasks, outcome)),
-            ExecutionContext.fromExecutor(Runnable::run));
-        started.add(job);
+        job.onComplete(end -> events.add(end::get), ExecutionContext.fromExecutor(Runnable::run));
+        jobs.add(job);
       }
-      for (int ended = 0; ended < started.size(); ended++) {
-        JobEnd end = ends.take();
-        end.outcome.get(); // Throws what the job failed with.
-        for (Object task : end.tasks) {
-          kept.set((Integer) task, onArrival.apply(arrived.set((Integer) task, null)));
-        }
+      for (int left = numTasks() + jobs.size(); left > 0; left--) {
+        events.take().run();
       }
     } finally {
-      started.stream().filter(job -> !job.isCompleted()).forEach(SimpleFutureAction::cancel);
+      jobs.stream().filter(job -> !job.isCompleted()).forEach(SimpleFutureAction::cancel);
     }
-    return kept;
   }
 
   /** The tasks' results as an RDD with one element per task, for reductions; nothing runs yet. */

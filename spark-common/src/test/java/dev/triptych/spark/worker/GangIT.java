@@ -169,14 +169,15 @@ class GangIT {
             new long[] {2, 2},
             8,
             1);
-    return new Gang(spark.sc(), WORKERS, maxWait, slots -> WorkerGroup.of(data, slots));
+    return Gangs.of(data, maxWait);
   }
 
   /** Returns for each task whether it met all workers. A job per task is the hardest case. */
   private static List<Boolean> meet(WorkerGroup workers) throws InterruptedException {
     int gate = NEXT_GATE.incrementAndGet();
     GATES.put(gate, new CountDownLatch(WORKERS));
-    return workers.runApart(
+    List<Boolean> met = new ArrayList<>();
+    workers.<Boolean>runApart(
         hosted -> {
           hosted.forEach(worker -> GATES.get(gate).countDown());
           for (int wait = 0; wait < 200 && !TaskContext.get().isInterrupted(); wait++) {
@@ -186,6 +187,7 @@ class GangIT {
           }
           return false;
         },
-        met -> met);
+        met::add);
+    return met;
   }
 }

@@ -46,7 +46,7 @@ class UnusableExecutorsIT {
       TrainingData data =
           TrainingData.of(
               spark.parallelize(GeneratedData.logistic(2, 2, 2, 1), 2), 2, new long[] {2, 2}, 8, 1);
-      Gang gang = new Gang(spark.sc(), 2, MAX_WAIT, slots -> WorkerGroup.of(data, slots));
+      Gang gang = Gangs.of(data, MAX_WAIT);
 
       // Spark excludes an executor once a stage has succeeded in spite of it.
       spark.parallelize(List.of(1, 2), 2).foreach(x -> failOn("0"));

@@ -223,13 +223,8 @@ final class TaskNodes implements GossipRun.Nodes {
       // Each task is a separate job, so a closure would be broadcast once per task.
       Shared<Segment> shared = new Shared<>(spark, segment, Integer.MAX_VALUE);
       StealingClient client = stealing == null ? null : stealing.client();
-      List<Boolean> unused =
-          workers.runApart(
-              hosted -> new GossipTask(shared.get(), driver, client).run(hosted),
-              result -> {
-                all.add(result);
-                return true;
-              });
+      workers.<SegmentResult>runApart(
+          hosted -> new GossipTask(shared.get(), driver, client).run(hosted), all::add);
       shared.destroy();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
