@@ -110,7 +110,7 @@ final class LocalLearner {
 
   private static double[] minimize(Objective objective, List<ExampleBlock> blocks) {
     int numRows = blocks.stream().mapToInt(ExampleBlock::numRows).sum();
-    return new Lbfgs(10)
+    return new Lbfgs(10, 0, null)
         .minimize(
             (weights, gradient) -> {
               Arrays.fill(gradient, 0);

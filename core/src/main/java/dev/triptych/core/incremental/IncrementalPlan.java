@@ -7,6 +7,8 @@ import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.ratings.RatingsPlan;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.model.Regularizer;
+import dev.triptych.core.model.Standardizable;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
@@ -51,7 +53,8 @@ public final class IncrementalPlan {
 
   /** Returns the columns of the first batch that are centered from then on: common and numeric. */
   public static int[] centered(Model model, FeatureStatistics columns, int numFeatures) {
-    boolean absorbsMeans = ModelFamily.of(model).absorbsMeans();
+    boolean absorbsMeans =
+        model instanceof Standardizable known && known.mayShift(new Regularizer(0, 0));
     boolean showsFrequencies =
         columns.numRows() >= MIN_ROWS_FOR_FREQUENCIES || isCoupled(model, numFeatures);
     return IntStream.range(0, absorbsMeans && showsFrequencies ? columns.numFeatures() : 0)

@@ -26,11 +26,6 @@ public record Lbfgs(int memory, double firstStep, double @Nullable [] l1) {
     check(memory >= (l1 == null ? 0 : 1), "too little memory: %s", memory);
   }
 
-  /** Nothing is known of F's curvature. */
-  public Lbfgs(int memory) {
-    this(memory, 0, null);
-  }
-
   /** Returns the method for an objective's penalty in these coordinates. */
   public static Lbfgs of(Objective objective, Coordinates coordinates, int memory) {
     boolean isSmooth = objective.regularizer().l1() == 0;

@@ -22,11 +22,6 @@ public record LinearModel(Loss loss, int numFeatures, boolean hasIntercepts)
   }
 
   @Override
-  public int numPenalized() {
-    return numFeatures;
-  }
-
-  @Override
   public double score(ExampleBlock block, int row, double[] weights) {
     double score = block.dot(row, weights);
     return hasIntercepts ? score + weights[numFeatures] : score;

@@ -184,11 +184,6 @@ public interface ModelFamily {
     return null;
   }
 
-  /** Returns true if the model is unchanged by centering its features. */
-  default boolean absorbsMeans() {
-    return false;
-  }
-
   /** Returns the latent factors of a feature, or 0. */
   default int numFactors() {
     return 0;

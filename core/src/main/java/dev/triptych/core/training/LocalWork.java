@@ -7,12 +7,9 @@ import java.util.Map;
 
 /**
  * What each worker of a run does between two exchanges. The plan supplies it, and every mode's
- * trainer runs the {@link LocalTrainer} that it opens. The defaults describe {@link #GRADIENT}.
+ * trainer runs the {@link LocalTrainer} that it opens. The defaults describe {@link Gradient}.
  */
 public interface LocalWork extends Serializable {
-  /** Computes the gradient of one mini-batch, as in the textbook algorithms. */
-  LocalWork GRADIENT = Gradient.OF_ONE_BATCH;
-
   /** Creates the trainer of a worker whose own mini-batches these are. */
   LocalTrainer open(Objective objective, BatchStream batches, Cores cores);
 
@@ -64,9 +61,8 @@ public interface LocalWork extends Serializable {
     return Map.of();
   }
 
-  /** The type of {@link #GRADIENT}. */
-  enum Gradient implements LocalWork {
-    OF_ONE_BATCH;
+  /** Computes the gradient of one mini-batch, as in the textbook algorithms. */
+  record Gradient() implements LocalWork {
 
     @Override
     public LocalTrainer open(Objective objective, BatchStream own, Cores cores) {

@@ -24,7 +24,7 @@ public record Steps(
 
   /** Creates steps on single mini-batches. */
   public Steps(int batchSize, StepSize stepSize, Optimizer optimizer) {
-    this(batchSize, stepSize, optimizer, LocalWork.GRADIENT, false);
+    this(batchSize, stepSize, optimizer, new LocalWork.Gradient(), false);
   }
 
   /** Returns the same steps with or without work stealing. */

@@ -21,7 +21,7 @@ class QuasiNewtonTest {
   @Test
   void rosenbrocksValleyIsLeftAtItsMinimum() {
     Minimum found =
-        new Lbfgs(10)
+        new Lbfgs(10, 0, null)
             .minimize(QuasiNewtonTest::rosenbrock, new double[] {-1.2, 1}, TIGHT, Watcher.NOBODY);
 
     assertThat(found.weights()).containsExactly(new double[] {1, 1}, within(1e-7));
@@ -33,7 +33,7 @@ class QuasiNewtonTest {
   @ValueSource(ints = {1, 5, 30})
   void quadraticsAreSolvedToTheLastDigits(int length) {
     Quadratic f = new Quadratic(length, 1e3);
-    Minimum found = new Lbfgs(10).minimize(f, new double[length], TIGHT, Watcher.NOBODY);
+    Minimum found = new Lbfgs(10, 0, null).minimize(f, new double[length], TIGHT, Watcher.NOBODY);
 
     assertThat(found.weights())
         .as(
@@ -80,7 +80,7 @@ class QuasiNewtonTest {
     double[] last = {Double.POSITIVE_INFINITY};
     int[] seen = {0};
     Minimum found =
-        new Lbfgs(5)
+        new Lbfgs(5, 0, null)
             .minimize(
                 f,
                 new double[20],
@@ -100,10 +100,11 @@ class QuasiNewtonTest {
   void aLooseToleranceStopsEarlyAndAWatcherAtOnce() {
     Quadratic f = new Quadratic(20, 1e3);
     Minimum loose =
-        new Lbfgs(5).minimize(f, new double[20], new StopRule(500, 1e-2), Watcher.NOBODY);
+        new Lbfgs(5, 0, null).minimize(f, new double[20], new StopRule(500, 1e-2), Watcher.NOBODY);
     assertThat(loose.ending()).isEqualTo(Minimum.Ending.VALUES_CONVERGED);
     Minimum stopped =
-        new Lbfgs(5).minimize(f, new double[20], TIGHT, (iteration, w, value) -> iteration < 3);
+        new Lbfgs(5, 0, null)
+            .minimize(f, new double[20], TIGHT, (iteration, w, value) -> iteration < 3);
     assertThat(stopped.ending()).isEqualTo(Minimum.Ending.STOPPED);
     assertThat(stopped.iterations()).isEqualTo(3);
   }
@@ -116,14 +117,14 @@ class QuasiNewtonTest {
           gradient[0] = -1e3 + 1 / (2 - w[0]);
           return w[0] < 2 ? -1e3 * w[0] - Math.log(2 - w[0]) : Double.NaN;
         };
-    Minimum found = new Lbfgs(5).minimize(f, new double[1], TIGHT, Watcher.NOBODY);
+    Minimum found = new Lbfgs(5, 0, null).minimize(f, new double[1], TIGHT, Watcher.NOBODY);
     assertThat(found.weights()[0]).isCloseTo(2 - 1e-3, within(1e-8));
   }
 
   @Test
   void whatIsNotFiniteAtTheStartIsToldNotLooped() {
     Minimum found =
-        new Lbfgs(5).minimize((w, g) -> Double.NaN, new double[2], TIGHT, Watcher.NOBODY);
+        new Lbfgs(5, 0, null).minimize((w, g) -> Double.NaN, new double[2], TIGHT, Watcher.NOBODY);
     assertThat(found.ending()).isEqualTo(Minimum.Ending.NOT_FINITE);
   }
 

@@ -104,11 +104,6 @@ public record FactorizationMachine(
   }
 
   @Override
-  public int numPenalized() {
-    return numFeatures * parametersPerFeature();
-  }
-
-  @Override
   public LabelKind labelKind() {
     return loss.labelKind();
   }

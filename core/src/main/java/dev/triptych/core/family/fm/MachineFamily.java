@@ -93,11 +93,6 @@ record MachineFamily(FactorizationMachine model) implements ModelFamily {
   }
 
   @Override
-  public boolean absorbsMeans() {
-    return model.hasIntercept() && model.hasLinear();
-  }
-
-  @Override
   public int numFactors() {
     return model.numFactors();
   }

@@ -47,11 +47,6 @@ record LinearFamily(Model model, @Nullable Loss scoreLoss) implements ModelFamil
   }
 
   @Override
-  public boolean absorbsMeans() {
-    return model.hasIntercepts();
-  }
-
-  @Override
   public String storedName() {
     return scoreLoss == null ? "softmax" : "linear";
   }

@@ -39,11 +39,6 @@ public record Softmax(int numClasses, int numFeatures, boolean hasIntercepts)
   }
 
   @Override
-  public int numPenalized() {
-    return numClasses * numFeatures;
-  }
-
-  @Override
   public LabelKind labelKind() {
     return LabelKind.CLASS;
   }

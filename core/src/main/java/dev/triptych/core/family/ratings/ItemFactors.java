@@ -67,11 +67,6 @@ public record ItemFactors(
   }
 
   @Override
-  public int numPenalized() {
-    return numFeatureParameters();
-  }
-
-  @Override
   public LabelKind labelKind() {
     return LabelKind.REAL;
   }

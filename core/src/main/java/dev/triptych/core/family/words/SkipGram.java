@@ -213,11 +213,6 @@ public final class SkipGram implements ModelFamily.Member {
   }
 
   @Override
-  public int numPenalized() {
-    return numFeatureParameters();
-  }
-
-  @Override
   public LabelKind labelKind() {
     return LabelKind.BINARY;
   }
