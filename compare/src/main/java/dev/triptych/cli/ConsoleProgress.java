@@ -1,5 +1,7 @@
 package dev.triptych.cli;
 
+import static dev.triptych.cli.Text.text;
+
 import dev.triptych.datasets.Catalogue.Dataset;
 import dev.triptych.datasets.Fetch;
 import dev.triptych.experiment.Experiment;
@@ -10,10 +12,19 @@ import dev.triptych.experiment.TimeBudget;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.status.api.v1.StageData;
+import org.apache.spark.util.ThreadUtils;
 import org.jspecify.annotations.Nullable;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
 final class ConsoleProgress implements Progress {
@@ -32,7 +43,9 @@ final class ConsoleProgress implements Progress {
 
   /** Loads an experiment's problem and reports the stages of a long load. */
   static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
-    try (LoadProgress unused = LoadProgress.start(runner.spark().sparkContext())) {
+    try (LoadProgress unused =
+        new LoadProgress(
+            runner.spark().sparkContext(), LoadProgress.INTERVAL, System.err::println)) {
       return runner.load(experiment);
     }
   }
@@ -84,5 +97,42 @@ final class ConsoleProgress implements Progress {
     return whole < 120
         ? "at most " + whole + " s left"
         : "at most " + (whole + 59) / 60 + " min left";
+  }
+
+  /** Reports Spark's running stage at intervals while the data loads. Short loads print nothing. */
+  static final class LoadProgress implements AutoCloseable {
+    private static final Duration INTERVAL = Duration.ofSeconds(15);
+
+    private final ScheduledExecutorService timer =
+        ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-load-progress");
+    private final long begin = System.nanoTime();
+
+    LoadProgress(SparkContext spark, Duration interval, Consumer<String> out) {
+      ScheduledFuture<?> unused =
+          timer.scheduleWithFixedDelay(
+              () ->
+                  CollectionConverters.asJava(spark.statusStore().activeStages()).stream()
+                      .max(Comparator.comparingInt(StageData::stageId))
+                      .map(this::line)
+                      .ifPresent(out),
+              interval.toMillis(),
+              interval.toMillis(),
+              TimeUnit.MILLISECONDS);
+    }
+
+    private String line(StageData stage) {
+      return text(
+          "loading: stage %d, %d of %d tasks done, %.0f MB read, %.0f s",
+          stage.stageId(),
+          stage.numCompleteTasks(),
+          stage.numTasks(),
+          (double) (stage.inputBytes() + stage.shuffleReadBytes()) / 1e6,
+          (double) (System.nanoTime() - begin) / 1e9);
+    }
+
+    @Override
+    public void close() {
+      timer.shutdownNow();
+    }
   }
 }

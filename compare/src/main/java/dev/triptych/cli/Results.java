@@ -6,7 +6,6 @@ import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.SparseWeights;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
@@ -25,7 +24,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.commons.lang3.exception.ExceptionUtils;
-import org.apache.commons.lang3.function.FailableRunnable;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.jspecify.annotations.Nullable;
@@ -70,10 +68,10 @@ final class Results implements ResultSink {
   }
 
   @Override
-  public void keep(String label, int position, Model model, double @Nullable [] weights) {
+  public void keep(String label, int position, Trained trained) {
     kept.put(label, position);
-    if (weights != null && refit() == null) {
-      save(label, problem, model, weights);
+    if (trained.model() != null && refit() == null) {
+      save(label, problem, trained);
     }
   }
 
@@ -94,20 +92,43 @@ final class Results implements ResultSink {
               whole,
               new ResultSink() {
                 @Override
-                public void keep(String label, int at, Model model, double @Nullable [] weights) {
-                  save(label, whole, model, weights);
+                public void keep(String label, int position, Trained trained) {
+                  save(label, whole, trained);
                 }
               });
     }
   }
 
-  private void save(String label, LoadedProblem fitted, Model model, double @Nullable [] weights) {
-    if (!experiment.savesModels() || weights == null) {
-      return;
+  /** A failure is reported, not thrown. */
+  private void save(String label, LoadedProblem fitted, Trained trained) {
+    Model model = trained.model();
+    double[] weights = trained.run().weights();
+    try {
+      if (trained.sparse() != null) {
+        received.add(label);
+        SparseModelFiles.save(
+            fitted.objective().model(), fitted.input(), trained.sparse(), out.target(), label);
+      } else if (experiment.savesModels() && model != null && weights != null) {
+        received.add(label);
+        // A comparison on generated data has no rows to predict.
+        boolean withPipeline = !experiment.compares() || !experiment.problem().isGenerated();
+        ModelFiles.save(fitted, model, weights, out.target(), label, withPipeline);
+      }
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      modelMissing = true;
+      complain("--out: cannot save the model in " + out.target() + ": " + rootCause(e));
     }
-    // A comparison on generated data has no rows to predict.
-    boolean withPipeline = !experiment.compares() || !experiment.problem().isGenerated();
-    save(label, () -> ModelFiles.save(fitted, model, weights, out.target(), label, withPipeline));
+  }
+
+  @Override
+  public @Nullable WeightsSink servedWeights(String label) {
+    return !experiment.savesModels()
+        ? null
+        : weights -> {
+          received.add(label);
+          SparseModelFiles.save(
+              problem.objective().model(), problem.input(), weights, out.target(), label);
+        };
   }
 
   @Override
@@ -128,36 +149,6 @@ final class Results implements ResultSink {
     if (firstFailure != null) {
       ExceptionUtils.<RuntimeException>rethrow(firstFailure);
     }
-  }
-
-  @Override
-  public void keepSparse(String label, SparseWeights weights) {
-    save(
-        label,
-        () ->
-            SparseModelFiles.save(
-                problem.objective().model(), problem.input(), weights, out.target(), label));
-  }
-
-  private void save(String label, FailableRunnable<IOException> saving) {
-    received.add(label);
-    try {
-      saving.run();
-    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      modelMissing = true;
-      complain("--out: cannot save the model in " + out.target() + ": " + rootCause(e));
-    }
-  }
-
-  @Override
-  public @Nullable WeightsSink servedWeights(String label) {
-    return !experiment.savesModels()
-        ? null
-        : weights -> {
-          received.add(label);
-          SparseModelFiles.save(
-              problem.objective().model(), problem.input(), weights, out.target(), label);
-        };
   }
 
   /** Saves the finished runs after a failure, and says where they are. */

@@ -5,10 +5,8 @@ import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.metrics.FitQuality.FoldedLoss;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.experiment.RunLimits.HeldOutUse;
-import dev.triptych.ml.training.TrainingSession;
+import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.EncodedRows;
 import dev.triptych.spark.rdd.Broadcasts;
@@ -68,21 +66,13 @@ final class CommandFitter implements Fitter, AutoCloseable {
     Experiment training = setup.timed();
     LoadedProblem own =
         reload.apply(loader.of(training), isWarmUp && warmUp != null ? warmUp.training() : all);
-    Experiment resolved = training.withWorkers(own.layout().numTrainers());
-    try (TrainingSession session = own.newSession(resolved)) {
-      Budget budget =
-          new RunLimits(resolved, own, null, HeldOutUse.NONE)
-              .of(variant, false, Double.POSITIVE_INFINITY);
-      Trained trained =
-          new VariantTrainer(resolved, own, session, sink)
-              .train(variant, repetition, budget, true, progress);
-
+    try (own;
+        VariantTrainer trainer = new VariantTrainer(training, own, sink)) {
+      Trained trained = trainer.fit(variant, repetition, progress);
       return new Result(
           trained,
           Recipes.of(setup.advised(), own, loader.loader().spark()).of(variant, trained.run()),
           () -> quality(trained.run(), Objects.requireNonNull(trained.model())));
-    } finally {
-      own.close();
     }
   }
 

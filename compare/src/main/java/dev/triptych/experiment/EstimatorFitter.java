@@ -6,6 +6,7 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.experiment.Fitter.Setup;
+import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.settings.Keys;

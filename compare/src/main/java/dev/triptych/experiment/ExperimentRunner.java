@@ -11,7 +11,6 @@ import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.AsyncRunner;
 import dev.triptych.ml.training.ModeRunner;
-import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.read.RowLimit;
@@ -77,15 +76,8 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
 
   /** Returns the plan of a training, after preparing its data. */
   public List<Decision> explain(Experiment experiment, LoadedProblem problem) {
-    Experiment resolved = experiment.withWorkers(problem.layout().numTrainers());
-    Variant variant = Variant.all(resolved).get(0);
-    if (variant.mode() == Mode.MLLIB) {
-      return List.of(new Decision("Solver", "MLlib", Choice.SET));
-    }
-    try (TrainingSession session = problem.newSession(resolved)) {
-      return new VariantTrainer(resolved, problem, session, ResultSink.NONE)
-          .plan(variant, resolved.run(), true)
-          .decisions();
+    try (VariantTrainer trainer = new VariantTrainer(experiment, problem, ResultSink.NONE)) {
+      return trainer.explain();
     }
   }
 
@@ -126,7 +118,8 @@ public record ExperimentRunner(SparkSession spark, TimeBudget budget, Progress p
       loaded.close();
       throw e;
     }
-    if (experiment.numReplicas() != null && loaded.layout().replicas() == null) {
+    if (experiment.settings().find(Keys.MODEL_REPLICAS) != null
+        && loaded.layout().numReplicas() == 0) {
       loaded
           .notes()
           .warn(

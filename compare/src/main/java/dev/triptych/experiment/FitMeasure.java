@@ -8,7 +8,7 @@ import dev.triptych.experiment.Fitter.Setup;
 import dev.triptych.experiment.Scheduler.Need;
 import dev.triptych.experiment.Scheduler.Round;
 import dev.triptych.ml.training.FitClock;
-import dev.triptych.report.Question;
+import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;

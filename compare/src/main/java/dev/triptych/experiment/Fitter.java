@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
 import java.util.function.Supplier;

@@ -7,7 +7,7 @@ import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.ml.settings.Keys;
-import dev.triptych.report.Question;
+import dev.triptych.report.RunsFile.Question;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

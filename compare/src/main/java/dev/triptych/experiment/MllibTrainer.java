@@ -5,13 +5,11 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Progress;
-import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
-import dev.triptych.spark.Trainer;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
@@ -22,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.spark.api.java.JavaSparkContext;
+import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.classification.LinearSVC;
 import org.apache.spark.ml.classification.LinearSVCModel;
 import org.apache.spark.ml.classification.LogisticRegression;
@@ -40,18 +39,19 @@ import org.apache.spark.storage.StorageLevel;
  * the objective after every iteration but not when, so the seconds of its trace points are spread
  * evenly over the time of the whole fit.
  */
-public final class MllibTrainer implements Trainer<RunSettings> {
+final class MllibTrainer {
   private static final int WARM_UP_ITERATIONS = 2;
   private static final int DEFAULT_ITERATIONS = 100;
 
+  private MllibTrainer() {}
+
   /** Whether MLlib has an estimator with this objective. */
-  public static boolean canTrain(String problem, boolean l1) {
+  static boolean canTrain(String problem, boolean l1) {
     return List.of("logistic", "linear").contains(problem) || (problem.equals("hinge") && !l1);
   }
 
-  @Override
-  public TrainingRun train(
-      Objective objective, TrainingData data, RunSettings settings, ProgressListener progress) {
+  static TrainingRun train(
+      Objective objective, TrainingData data, long seed, ProgressListener progress) {
     LinearModel model = (LinearModel) objective.model();
     Dataset<Row> rows =
         MllibRows.of(data.blocks(), model.labelKind() == LabelKind.BINARY)
@@ -69,7 +69,7 @@ public final class MllibTrainer implements Trainer<RunSettings> {
               () -> fit(objective, model, rows, DEFAULT_ITERATIONS));
       double seconds = (System.nanoTime() - start) / 1e9;
       progress.progressed(1, 1);
-      return result(objective, data, settings, model, fit, seconds);
+      return result(objective, data, seed, model, fit, seconds);
     } finally {
       rows.unpersist();
     }
@@ -79,64 +79,54 @@ public final class MllibTrainer implements Trainer<RunSettings> {
 
   private static Fit fit(
       Objective objective, LinearModel model, Dataset<Row> rows, int maxIterations) {
+    Estimator<?> estimator =
+        switch (model.loss().name()) {
+          case "logistic" -> new LogisticRegression();
+          case "linear" -> new LinearRegression().setSolver("l-bfgs");
+          case "hinge" -> new LinearSVC();
+          default ->
+              throw new InvalidInputException(
+                  "--modes mllib: MLlib has no estimator for the problem " + model.loss().name());
+        };
     double l1 = objective.regularizer().l1();
-    double l2 = objective.regularizer().l2();
-    switch (model.loss().name()) {
-      case "logistic":
-        LogisticRegressionModel logistic =
-            new LogisticRegression()
-                .setRegParam(l1 + l2)
-                .setElasticNetParam(l1 == 0 ? 0 : l1 / (l1 + l2))
-                .setStandardization(false)
-                .setMaxIter(maxIterations)
-                .setFitIntercept(model.hasIntercepts())
-                .setWeightCol(MllibRows.WEIGHT)
-                .fit(rows);
-        return new Fit(
-            "LogisticRegression",
-            logistic.coefficients(),
-            logistic.intercept(),
-            logistic.summary().objectiveHistory());
-      case "linear":
-        // MLlib divides the labels, and with them the L2 penalty, by their standard deviation.
-        Row deviation = rows.agg(functions.stddev("label")).first();
-        if (deviation.isNullAt(0) || !(deviation.getDouble(0) > 0)) {
-          throw new InvalidInputException("--modes mllib: all labels are equal");
-        }
-        double labelDeviation = deviation.getDouble(0);
-        LinearRegressionModel linear =
-            new LinearRegression()
-                .setRegParam(l1 + l2 * labelDeviation)
-                .setElasticNetParam(l1 == 0 ? 0 : l1 / (l1 + l2 * labelDeviation))
-                .setStandardization(false)
-                .setSolver("l-bfgs")
-                .setMaxIter(maxIterations)
-                .setFitIntercept(model.hasIntercepts())
-                .setWeightCol(MllibRows.WEIGHT)
-                .fit(rows);
-        return new Fit(
-            "LinearRegression", linear.coefficients(), linear.intercept(), new double[0]);
-      case "hinge":
-        LinearSVCModel svc =
-            new LinearSVC()
-                .setRegParam(l2)
-                .setStandardization(false)
-                .setMaxIter(maxIterations)
-                .setFitIntercept(model.hasIntercepts())
-                .setWeightCol(MllibRows.WEIGHT)
-                .fit(rows);
-        return new Fit(
-            "LinearSVC", svc.coefficients(), svc.intercept(), svc.summary().objectiveHistory());
-      default:
-        throw new InvalidInputException(
-            "--modes mllib: MLlib has no estimator for the problem " + model.loss().name());
+    // MLlib divides the labels, and with them the L2 penalty, by their standard deviation.
+    double l2 =
+        objective.regularizer().l2()
+            * (estimator instanceof LinearRegression ? labelDeviation(rows) : 1);
+    estimator
+        .set("regParam", l1 + l2)
+        .set("standardization", false)
+        .set("maxIter", maxIterations)
+        .set("fitIntercept", model.hasIntercepts())
+        .set("weightCol", MllibRows.WEIGHT);
+    if (l1 > 0) {
+      estimator.set("elasticNetParam", l1 / (l1 + l2));
     }
+    String name = estimator.getClass().getSimpleName();
+    Object fitted = estimator.fit(rows);
+    if (fitted instanceof LogisticRegressionModel each) {
+      return new Fit(
+          name, each.coefficients(), each.intercept(), each.summary().objectiveHistory());
+    } else if (fitted instanceof LinearSVCModel each) {
+      return new Fit(
+          name, each.coefficients(), each.intercept(), each.summary().objectiveHistory());
+    }
+    LinearRegressionModel linear = (LinearRegressionModel) fitted;
+    return new Fit(name, linear.coefficients(), linear.intercept(), new double[0]);
+  }
+
+  private static double labelDeviation(Dataset<Row> rows) {
+    Row deviation = rows.agg(functions.stddev("label")).first();
+    if (deviation.isNullAt(0) || !(deviation.getDouble(0) > 0)) {
+      throw new InvalidInputException("--modes mllib: all labels are equal");
+    }
+    return deviation.getDouble(0);
   }
 
   private static TrainingRun result(
       Objective objective,
       TrainingData data,
-      RunSettings settings,
+      long seed,
       LinearModel model,
       Fit fit,
       double seconds) {
@@ -163,11 +153,7 @@ public final class MllibTrainer implements Trainer<RunSettings> {
     words.put("seconds between iterations", "interpolated");
     return new TrainingRun(
         new TrainingRun.Description(
-            "mllib",
-            fit.algorithm(),
-            words,
-            settings.seed(),
-            Versions.here(data.blocks().context())),
+            "mllib", fit.algorithm(), words, seed, Versions.here(data.blocks().context())),
         StopReason.COMPLETED,
         null,
         weights,

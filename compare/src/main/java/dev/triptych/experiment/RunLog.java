@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
+import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.GossipRunner;
@@ -176,8 +177,8 @@ final class RunLog {
     for (Entry entry : kept) {
       entry.isKept = false;
       if (entry.isSaved) {
-        Objects.requireNonNull(entry.trained)
-            .handOver(sink, entry.variant.label(), entries.indexOf(entry));
+        sink.keep(
+            entry.variant.label(), entries.indexOf(entry), Objects.requireNonNull(entry.trained));
       }
     }
     return kept;

@@ -4,17 +4,17 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.experiment.RunLimits.HeldOutUse;
 import dev.triptych.experiment.Scheduler.Need;
 import dev.triptych.experiment.Scheduler.Round;
 import dev.triptych.ml.training.Training;
-import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.Contest;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.Level;
-import dev.triptych.report.Question;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Protocol;
+import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.RunsFile.Slowdown;
 import dev.triptych.report.Verdict;
@@ -82,18 +82,16 @@ final class StepMeasure implements Trials.Measure {
   private int numRounds;
 
   /** Plans the runs of some variants, or with null those of the whole experiment. */
-  StepMeasure(Trials trials, TrainingSession session, @Nullable List<Variant> chosen) {
+  StepMeasure(Trials trials, VariantTrainer trainer, @Nullable List<Variant> chosen) {
     this.trials = trials;
     this.budget = trials.budget;
     this.experiment = trials.experiment;
     this.problem = trials.problem;
     this.log = trials.log;
-    this.trainer =
-        new VariantTrainer(
-            experiment, problem, session, chosen == null ? trials.sink : ResultSink.NONE);
+    this.trainer = trainer;
     Double constant = experiment.compares() ? trials.prepare(problem::constantObjective) : null;
     RunsFile.Problem known = problem.problem().withConstant(constant, null);
-    this.goal = experiment.compares() && !experiment.hasTarget() ? goal(known, session) : null;
+    this.goal = experiment.compares() && !experiment.hasTarget() ? goal(known) : null;
     this.variants = (chosen != null ? chosen : lineup()).stream().filter(this::canPlan).toList();
     if (variants.isEmpty()) {
       throw trials.noResult();
@@ -125,11 +123,12 @@ final class StepMeasure implements Trials.Measure {
     this.scheduler = new Scheduler(variants, hasLevels);
   }
 
-  private @Nullable Goal goal(RunsFile.Problem known, TrainingSession session) {
+  private @Nullable Goal goal(RunsFile.Problem known) {
     double seconds = OPTIMUM_SHARE * budget.trainingSecondsLeft();
     try (Progress.Step step = trials.runner.progress().begin("reference optimum", false)) {
       return trials.within(
-          MAX_OVERRUN * seconds, () -> Goal.of(experiment, problem, known, session, seconds, step));
+          MAX_OVERRUN * seconds,
+          () -> Goal.of(experiment, problem, known, trainer.session, seconds, step));
     } catch (TimeBudget.Expired e) {
       return null;
     }

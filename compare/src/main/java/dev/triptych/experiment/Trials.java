@@ -3,7 +3,6 @@ package dev.triptych.experiment;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.experiment.Scheduler.Round;
 import dev.triptych.ml.settings.Keys;
-import dev.triptych.ml.training.TrainingSession;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.spark.cluster.TaskSlots;
@@ -97,8 +96,9 @@ final class Trials {
   }
 
   private void timeSteps(@Nullable List<Variant> chosen) {
-    try (TrainingSession session = problem.newSession(experiment)) {
-      repeat(new StepMeasure(this, session, chosen), "");
+    try (VariantTrainer trainer =
+        new VariantTrainer(experiment, problem, chosen == null ? sink : ResultSink.NONE)) {
+      repeat(new StepMeasure(this, trainer, chosen), "");
     }
   }
 

@@ -4,16 +4,19 @@ import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
+import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.DivergenceRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
@@ -37,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Trains the variants of an experiment on one loaded problem. Not thread-safe. */
-final class VariantTrainer {
+/** Trains the variants of an experiment in a session on one loaded problem. Not thread-safe. */
+final class VariantTrainer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ExperimentRunner.class);
   private static final double DEFAULT_SLOWDOWN = 5;
   private static final int WARM_UP_STEPS = 6;
@@ -49,7 +52,7 @@ final class VariantTrainer {
 
   private final Experiment experiment;
   private final LoadedProblem problem;
-  private final TrainingSession session;
+  final TrainingSession session;
   private final ResultSink sink;
   // Of mini-batch modes, by label, from their warm-up.
   private final Map<String, Double> secondsPerEpoch = new HashMap<>();
@@ -57,11 +60,10 @@ final class VariantTrainer {
   private @Nullable SparseWeights sparseWeights;
   private @Nullable QualityTarget stop;
 
-  VariantTrainer(
-      Experiment experiment, LoadedProblem problem, TrainingSession session, ResultSink sink) {
-    this.experiment = experiment;
+  VariantTrainer(Experiment given, LoadedProblem problem, ResultSink sink) {
+    this.experiment = given.withWorkers(problem.layout().numTrainers());
     this.problem = problem;
-    this.session = session;
+    this.session = problem.newSession(experiment);
     this.sink = sink;
   }
 
@@ -114,7 +116,7 @@ final class VariantTrainer {
         takesFullPasses(variant)
             ? 0
             : secondsPerEpoch.getOrDefault(variant.label(), Double.POSITIVE_INFINITY) / 2;
-    if (variant.mode() != Mode.MLLIB && firstCheck <= Objects.requireNonNull(budget.maxSeconds())) {
+    if (firstCheck <= Objects.requireNonNull(budget.maxSeconds())) {
       Trained unused = train(variant, 0, budget, false, progress);
     }
   }
@@ -138,6 +140,21 @@ final class VariantTrainer {
     stop = new QualityTarget(null, loss);
   }
 
+  /** Returns the plan of a training, after preparing its data. */
+  List<Decision> explain() {
+    Variant variant = Variant.all(experiment).get(0);
+    return variant.mode() == Mode.MLLIB
+        ? List.of(new Decision("Solver", "MLlib", Choice.SET))
+        : plan(variant, experiment.run(), true).decisions();
+  }
+
+  /** Runs a training to its end, with no limit but those of its settings. */
+  Trained fit(Variant variant, int repetition, ProgressListener progress) {
+    RunLimits limits = new RunLimits(experiment, problem, null, RunLimits.HeldOutUse.NONE);
+    return train(
+        variant, repetition, limits.of(variant, false, Double.POSITIVE_INFINITY), true, progress);
+  }
+
   /** Trains once; {@code keep} if the model is wanted as well as the times. */
   Trained train(
       Variant variant, int repetition, Budget budget, boolean keep, ProgressListener progress) {
@@ -151,9 +168,8 @@ final class VariantTrainer {
     if (variant.mode() == Mode.MLLIB) {
       Model model = problem.objective().model();
       new ModelFootprint(CostModel.LBFGS_VECTORS, 1, 0).check("mllib", model, problem.data());
-      RunSettings onAllRows = settings.withWorkers(problem.data().numWorkers());
       TrainingRun run =
-          new MllibTrainer().train(problem.objective(), problem.data(), onAllRows, progress);
+          MllibTrainer.train(problem.objective(), problem.data(), settings.seed(), progress);
       return new Trained(DivergenceRule.judge(run), model, null);
     }
     Training planned = plan(variant, settings, keep);
@@ -169,7 +185,7 @@ final class VariantTrainer {
   }
 
   /** Prepares the data for a variant, and plans its run. */
-  Training plan(Variant variant, RunSettings settings, boolean keep) {
+  private Training plan(Variant variant, RunSettings settings, boolean keep) {
     Request request =
         new Requests(experiment, problem.training().generalization())
             .of(variant, settings.budget(), null);
@@ -288,5 +304,10 @@ final class VariantTrainer {
     }
     boolean isLinear = ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.LINEAR);
     return hasFewWeights() || !isLinear ? null : served;
+  }
+
+  @Override
+  public void close() {
+    session.close();
   }
 }

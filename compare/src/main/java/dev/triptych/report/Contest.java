@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.report.RunsFile.Point;
+import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.Arrays;

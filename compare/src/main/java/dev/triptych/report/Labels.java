@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.List;

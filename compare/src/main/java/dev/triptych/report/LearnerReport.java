@@ -2,6 +2,7 @@ package dev.triptych.report;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.history.Version;
 import dev.triptych.ml.history.Version.LearnedBatch;
@@ -14,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The loss histories of incremental learners, side by side. */
@@ -147,20 +147,21 @@ public final class LearnerReport {
   }
 
   /** Each learner is a series of one run, as {@code page.js} expects them. */
-  private Map<String, Object> data() {
+  private ObjectNode data() {
     boolean isRanked = learners.size() > 1 && !shared.isEmpty() && differing.isEmpty();
     List<Learner> best = isRanked ? best() : List.of();
-    return Map.of(
-        "file",
-        Map.of("runs", learners.stream().map(each -> shown(each, best.contains(each))).toList()),
-        "labels",
-        learners.stream().map(Learner::label).toList(),
-        "groups",
-        IntStream.range(0, learners.size())
-            .mapToObj(i -> Map.of("runs", List.of(i), "median", i))
-            .toList(),
-        "verdict",
-        Map.of("headline", headline(), "conditions", "", "lossName", lossName));
+    ObjectNode data = RunsJson.MAPPER.createObjectNode();
+    data.putObject("file")
+        .putPOJO("runs", learners.stream().map(each -> shown(each, best.contains(each))).toList());
+    data.putObject("verdict")
+        .put("headline", headline())
+        .put("conditions", "")
+        .put("lossName", lossName);
+    for (int i = 0; i < learners.size(); i++) {
+      data.withArray("labels").add(learners.get(i).label());
+      data.withArray("groups").addPOJO(new ReportHtml.Group(List.of(i), i, null));
+    }
+    return data;
   }
 
   private Shown shown(Learner learner, boolean isBest) {

@@ -3,11 +3,16 @@ package dev.triptych.report;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.triptych.async.consistency.DelayRule;
+import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.report.RunsFile.Run;
+import dev.triptych.report.RunsFile.Staleness;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +79,7 @@ final class ReportHtml {
   }
 
   /** A series as the page knows it; see {@link Series}. */
-  private record Group(List<Integer> runs, int median, @Nullable EffectiveStep effectiveStep) {}
+  record Group(List<Integer> runs, int median, @Nullable EffectiveStep effectiveStep) {}
 
   /** Returns what the scripts of {@code report.html} draw. */
   static String data(RunsFile file) {
@@ -134,6 +139,52 @@ final class ReportHtml {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * The step size that a delay rule left for gradients of each staleness, with the schedule as it
+   * was at the start.
+   *
+   * @param rule as on the command line
+   * @param initial α(0)
+   * @param mean over the applied gradients
+   * @param steps entry τ is the step size for staleness τ, null where the rule discards the
+   *     gradient
+   */
+  record EffectiveStep(String rule, double initial, double mean, List<@Nullable Double> steps) {
+    private static final int MAX_STEPS = 256;
+
+    /** Of a run of the parameter server; null of any other. */
+    static @Nullable EffectiveStep of(Run run) {
+      Staleness staleness = run.staleness();
+      String words = run.settings().get("delay-rule");
+      String stepSize = run.settings().get("step-size");
+      if (staleness == null || words == null || stepSize == null || run.workers().isEmpty()) {
+        return null;
+      }
+      DelayRule rule;
+      double initial;
+      try {
+        rule = DelayRules.parse(words);
+        initial = Double.parseDouble(stepSize);
+      } catch (IllegalArgumentException e) {
+        return null; // written by a version that had other rules
+      }
+      int workers = run.workers().size();
+      List<@Nullable Double> steps = new ArrayList<>();
+      double sum = 0;
+      long gradients = 0;
+      for (int delay = 0; delay < staleness.histogram().size(); delay++) {
+        boolean discards = rule.discards(delay);
+        double step = discards ? 0 : rule.stepSize(initial, initial, delay, workers);
+        if (delay < MAX_STEPS) {
+          steps.add(discards ? null : step);
+        }
+        sum += staleness.histogram().get(delay) * step;
+        gradients += staleness.histogram().get(delay);
+      }
+      return gradients == 0 ? null : new EffectiveStep(words, initial, sum / gradients, steps);
     }
   }
 }

@@ -6,11 +6,14 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.triptych.core.OptionName;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun.ShardLoad;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -514,6 +517,37 @@ public record RunsFile(
     /** Returns text such as {@code throttled to 150 ms per pass}, or an empty string. */
     String throttle() {
       return seconds == null ? "" : "throttled to " + Words.seconds(seconds) + " per " + per;
+    }
+  }
+
+  /** What a run of a comparison is meant to show. */
+  public enum Question implements OptionName {
+    /** Which mode is fastest with its own default plan. */
+    BEST_EFFORT,
+    /** Which architecture is fastest with one optimizer, batch size and step size. */
+    SAME_OPTIMIZER,
+    /** The mode's own plan has the steps that all modes share. */
+    BOTH;
+
+    /** The setting of a run that names its question. */
+    public static final String SETTING = "question";
+
+    /** Returns null if the run's comparison did not distinguish the questions. */
+    public static @Nullable Question of(Run run) {
+      return Arrays.stream(values())
+          .filter(each -> each.optionName().equals(run.settings().get(SETTING)))
+          .findFirst()
+          .orElse(null);
+    }
+
+    @JsonValue
+    @Override
+    public String optionName() {
+      return OptionName.super.optionName();
+    }
+
+    String title() {
+      return this == BEST_EFFORT ? "Best effort" : "Same optimizer";
     }
   }
 }

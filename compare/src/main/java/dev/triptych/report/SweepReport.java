@@ -1,5 +1,6 @@
 package dev.triptych.report;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.report.Contest.Entry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -177,22 +178,12 @@ public final class SweepReport {
         });
     Files.writeString(folder.resolve("sweep.csv"), csv);
     Path page = folder.resolve("sweep.html");
-    Map<String, Object> data =
-        Map.of(
-            "title",
-            title,
-            "quantity",
-            quantity(),
-            "axis",
-            axis,
-            "values",
-            values,
-            "seconds",
-            seconds,
-            "notes",
-            notes(),
-            "hasIdeal",
-            COUNTS.contains(axis));
+    ObjectNode data = RunsJson.MAPPER.createObjectNode();
+    data.put("title", title)
+        .put("quantity", quantity())
+        .put("axis", axis)
+        .put("hasIdeal", COUNTS.contains(axis));
+    data.putPOJO("values", values).putPOJO("seconds", seconds).putPOJO("notes", notes());
     Files.writeString(page, ReportHtml.page("sweep.html", ReportHtml.json(data)));
     return page;
   }

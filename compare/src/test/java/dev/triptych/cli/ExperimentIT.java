@@ -3,7 +3,6 @@ package dev.triptych.cli;
 import static org.apache.spark.sql.functions.expr;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.model.Model;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
@@ -122,8 +121,8 @@ class ExperimentIT {
               }
 
               @Override
-              public void keep(String label, int position, Model model, double[] weights) {
-                models.add(label + " " + weights.length);
+              public void keep(String label, int position, Trained trained) {
+                models.add(label + " " + trained.run().weights().length);
               }
             });
     loaded.data().unpersist();
@@ -180,7 +179,7 @@ class ExperimentIT {
     try (ResultFolder folder = ResultFolder.claim(out.toString(), new SparkConf())) {
       Results results = new Results(folder, new PrintWriter(err, true), parse(""), null);
 
-      results.keep("sync", 0, null, null);
+      results.keep("sync", 0, new ResultSink.Trained(null, null, null));
 
       assertThat(results.status(file)).isEqualTo(ExitStatus.INTERNAL_ERROR);
       assertThat(err.toString()).contains("no model was saved for sync");

@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.cli.ConsoleProgress.LoadProgress;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.List;

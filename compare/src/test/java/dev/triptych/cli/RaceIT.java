@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.report.Contest;
-import dev.triptych.report.Question;
 import dev.triptych.report.ReportFiles;
 import dev.triptych.report.RunsFile;
 import dev.triptych.report.RunsFile.Point;
+import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.Verdict;
 import dev.triptych.testing.Sampled;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.experiment.Scheduler.Need;
 import dev.triptych.experiment.Scheduler.Round;
-import dev.triptych.report.Question;
+import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;

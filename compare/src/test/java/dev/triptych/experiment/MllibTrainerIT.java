@@ -7,18 +7,11 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Losses;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.optimizer.Sgd;
-import dev.triptych.core.optimizer.StepSize;
-import dev.triptych.core.training.Budget;
-import dev.triptych.core.training.RunSettings;
-import dev.triptych.core.training.Steps;
-import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
-import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
@@ -44,28 +37,17 @@ class MllibTrainerIT {
         new Objective(
             new LinearModel(Losses.byName(loss).orElseThrow(), FEATURES, intercept), 0.05);
     TrainingRun run =
-        new MllibTrainer()
-            .train(
-                objective,
-                DataLoader.fromBlocks(SparkSessions.localContext(), List.of(block)),
-                settings(),
-                ProgressListener.SILENT);
+        MllibTrainer.train(
+            objective,
+            DataLoader.fromBlocks(SparkSessions.localContext(), List.of(block)),
+            SEED,
+            ProgressListener.SILENT);
     double[] gradient = new double[objective.model().numParameters()];
     objective.batchGradient(
         block, IntStream.range(0, ROWS).toArray(), 0, ROWS, run.weights(), gradient);
     assertThat(gradient)
         .as("seed %d", SEED)
         .containsExactly(new double[gradient.length], within(1e-3));
-  }
-
-  private static RunSettings settings() {
-    return new RunSettings(
-        1,
-        Budget.of(1, 4),
-        new Steps(0, StepSize.constant(1), new Sgd()),
-        SEED,
-        Stragglers.none(),
-        Duration.ofSeconds(60));
   }
 
   /** Features of different scales, so that standardisation or a wrong penalty would show. */

@@ -3,6 +3,7 @@ package dev.triptych.report;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.report.ReportHtml.EffectiveStep;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -3,6 +3,7 @@ package dev.triptych.report;
 import static dev.triptych.report.HandMade.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.report.RunsFile.Question;
 import org.junit.jupiter.api.Test;
 
 class TwoQuestionsTest {
