@@ -48,9 +48,7 @@ final class CommandFitter implements Fitter, AutoCloseable {
 
   @Override
   public boolean hasTestSet() {
-    JavaRDD<ExampleBlock> test = problem.data().test();
-    return test != null
-        && LoadedProblem.hasKnownClasses(test, problem.input(), problem.objective().model());
+    return problem.hasScorableTest();
   }
 
   @Override

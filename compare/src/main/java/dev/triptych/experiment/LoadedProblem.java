@@ -76,6 +76,16 @@ public record LoadedProblem(
     this(training, input, notes, problem, facts, log, release, null);
   }
 
+  /** Returns a problem that frees more when it is closed. */
+  LoadedProblem alsoReleasing(Runnable more) {
+    return with(
+        () -> {
+          release.run();
+          more.run();
+        },
+        fitter);
+  }
+
   LoadedProblem with(Runnable otherRelease, @Nullable Fitter other) {
     return new LoadedProblem(training, input, notes, problem, facts, log, otherRelease, other);
   }
@@ -117,19 +127,20 @@ public record LoadedProblem(
   }
 
   TrainingSession newSession(Experiment experiment) {
-    JavaRDD<ExampleBlock> test = data().test();
-    boolean tracesTest =
-        experiment.isPlannedRace()
-            && test != null
-            && hasKnownClasses(test, input, objective().model());
     return new TrainingSession(training, data(), experiment.seed())
-        .withTracedTest(tracesTest ? test : null)
+        .withTracedTest(experiment.isPlannedRace() && hasScorableTest() ? data().test() : null)
         .withSimulated(experiment.simulated() == null ? null : simulatedCluster(experiment));
   }
 
+  /** Returns true if there are test rows, all of which have a loss. */
+  boolean hasScorableTest() {
+    JavaRDD<ExampleBlock> test = data().test();
+    return test != null && hasKnownClasses(test, input.schema, objective().model());
+  }
+
   /** Returns false if a row has no loss because training lacks its class; may run a Spark job. */
-  static boolean hasKnownClasses(JavaRDD<ExampleBlock> rows, Input input, Model model) {
-    int numClasses = input.schema().classes().size();
+  static boolean hasKnownClasses(JavaRDD<ExampleBlock> rows, InputSchema schema, Model model) {
+    int numClasses = schema.classes().size();
     return model.labelKind() != LabelKind.CLASS
         || rows.filter(
                 block ->

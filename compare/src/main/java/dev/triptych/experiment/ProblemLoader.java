@@ -30,10 +30,10 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.ClassLabels;
 import dev.triptych.spark.table.InputSchema;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
@@ -112,114 +112,109 @@ record ProblemLoader(
   private LoadedProblem examples() {
     ProblemOptions problem = experiment.problem();
     ParsedInput parsed = named.load(loader, problem.test, problem.validationData());
-    List<Runnable> releases = new ArrayList<>(List.of(parsed::close));
-    Runnable release = () -> releases.forEach(Runnable::run);
     try {
       EncodedRows rows = parsed.rows();
       InputSchema schema = withClasses(parsed.schema());
-      ExampleBlock sample = defaults.searches() ? rows.sample(PenaltySearch.MAX_VALUES) : null;
-      // Whole fits lay out the same rows again.
-      Assigned assigned =
-          assign(experiment.timesWholeFits() ? rows.borrowed() : rows, parsed, schema);
-      LoadedProblem.Input input = assigned.input;
-      releases.add(input.data()::release);
       Model model =
           problem.model.build(rows.numFeatures(), schema.classes().size(), defaults.hasIntercept());
-      requireKnownClasses(input, parsed.validation(), model);
+      requireKnownClasses(parsed.validation(), schema, model);
+      ExampleBlock sample = defaults.searches() ? rows.sample(PenaltySearch.MAX_VALUES) : null;
+      LoadedProblem first =
+          assign(
+              // Whole fits lay out the same rows again.
+              experiment.timesWholeFits() ? rows.borrowed() : rows,
+              parsed,
+              schema,
+              weighing -> choose(model, sample == null ? null : weighing.apply(sample), rows));
       PenaltySearch.Result chosen =
-          defaults.objective(
-              model,
-              sample == null ? null : assigned.weighing.apply(sample),
-              input.data().numRows(),
-              resumedManifest());
-      describe(input, chosen);
+          new PenaltySearch.Result(first.objective(), first.training().earlier());
       return withFitter(
-          examples(assigned, chosen).with(release, null),
+          first.alsoReleasing(parsed::close),
           rows,
           (training, some) ->
-              training.examples(
-                  training.assign(Objects.requireNonNull(some).borrowed(), parsed, schema),
-                  chosen));
+              training.assign(
+                  Objects.requireNonNull(some).borrowed(), parsed, schema, unused -> chosen));
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      release.run();
+      parsed.close();
       throw e;
     }
   }
 
-  /** Rows that are laid out for this experiment, after {@code --class-weights}. */
-  private record Assigned(
-      LoadedProblem.Input input,
-      BlockTransform weighing,
-      @Nullable JavaRDD<ExampleBlock> validation) {}
-
-  private Assigned assign(EncodedRows rows, ParsedInput parsed, InputSchema schema) {
-    ProblemOptions problem = experiment.problem();
-    int width = problem.model.weightsPerFeature();
+  /**
+   * Lays out the rows for this experiment, and applies {@code --class-weights}.
+   *
+   * @param penalty chooses the objective for rows that are weighted in the given way
+   */
+  private LoadedProblem assign(
+      EncodedRows rows,
+      ParsedInput parsed,
+      InputSchema schema,
+      Function<BlockTransform, PenaltySearch.Result> penalty) {
+    ModelOptions spec = experiment.problem().model;
     // Catalog datasets are documented with their mapped labels.
+    ClassLabels classes = named.catalogued() == null ? new ClassLabels(schema.classes()) : null;
     ClassWeights weights =
-        problem.model.classWeights == null
+        spec.classWeights == null
             ? null
-            : ClassWeights.parse(
-                problem.model.classWeights,
-                problem.model.labelKind(),
-                named.catalogued() == null ? new ClassLabels(schema.classes()) : null);
+            : ClassWeights.parse(spec.classWeights, spec.labelKind(), classes);
+    int width = spec.weightsPerFeature();
     Layout layout = rows.layout(request, width, !experiment.stragglers().isNone(), numSlots);
     DataSummary.Statistics wanted = request.statistics((long) rows.numFeatures() * width);
-    TrainingData data = rows.load(layout, weights == null ? wanted : DataSummary.Statistics.NONE);
-    BlockTransform weighing = weights == null ? block -> block : weights.weighing(data);
-    data = weights == null ? data : data.replacedBy(weighing, wanted);
-    return new Assigned(
-        new LoadedProblem.Input(data.withTest(parsed.test()), schema, rows.scaling(), null),
-        weighing,
-        parsed.validation() == null ? null : parsed.validation().map(weighing::apply));
+    TrainingData loaded = rows.load(layout, weights == null ? wanted : DataSummary.Statistics.NONE);
+    BlockTransform weighing = weights == null ? block -> block : weights.weighing(loaded);
+    TrainingData data =
+        (weights == null ? loaded : loaded.replacedBy(weighing, wanted)).withTest(parsed.test());
+    JavaRDD<ExampleBlock> validation =
+        parsed.validation() == null ? null : parsed.validation().map(weighing::apply);
+    PenaltySearch.Result chosen = penalty.apply(weighing);
+    return problem(
+        training(chosen.objective(), data, validation, chosen.decisions()),
+        new LoadedProblem.Input(data, schema, rows.scaling(), null),
+        isAsPublished()
+            ? named.optimum(spec.name, chosen.objective().lambda(), defaults.hasIntercept())
+            : null,
+        Map.of("scale", defaults.scale()),
+        null,
+        data::release);
   }
 
-  private void describe(LoadedProblem.Input input, PenaltySearch.Result chosen) {
+  /** Chooses the objective, and tells the user what the options left open. */
+  private PenaltySearch.Result choose(
+      Model model, @Nullable ExampleBlock sample, EncodedRows rows) {
+    PenaltySearch.Result chosen =
+        defaults.objective(model, sample, rows.numRows(), resumedManifest());
     InputNotes notes = loader.notes();
-    if (input.scaling() != null && defaults.scale().equals("auto")) {
+    if (rows.scaling() != null && defaults.scale().equals("auto")) {
       notes.add("Scale", "numbers standardized");
     }
-    chosen
-        .decisions()
-        .forEach(line -> notes.add(line.topic(), line.value() + " (" + line.reason() + ")"));
-    if (input.scaling() != null
+    for (Decision line : chosen.decisions()) {
+      notes.add(line.topic(), line.value() + " (" + line.reason() + ")");
+    }
+    if (rows.scaling() != null
         && experiment.problem().model.isUserDefined()
-        && !ModelFamily.of(chosen.objective().model()).has(ModelFamily.Trait.LINEAR)) {
+        && !ModelFamily.of(model).has(ModelFamily.Trait.LINEAR)) {
       notes.warn(
           "--scale: the weights of a user-defined model apply to scaled features; the factors are saved in the folder scaling");
     }
+    return chosen;
   }
 
-  private LoadedProblem examples(Assigned rows, PenaltySearch.Result chosen) {
+  /** Returns true if a known optimum of the data applies. */
+  private boolean isAsPublished() {
     ProblemOptions problem = experiment.problem();
-    ModelOptions spec = problem.model;
-    Objective objective = chosen.objective();
-    boolean isAsPublished =
-        spec.elasticNet == 0
-            && problem.model.classWeights == null
-            && problem.table.holdoutShare == null
-            && problem.validationShare() == null
-            && experiment.target().quality() == null
-            && loader.notes().sample() == null
-            && defaults.scale().equals(named.defaultScale());
-    Double optimum =
-        isAsPublished
-            ? named.optimum(spec.name, objective.lambda(), defaults.hasIntercept())
-            : null;
-    return problem(
-        objective,
-        rows.input,
-        rows.validation,
-        chosen.decisions(),
-        optimum,
-        Map.of("scale", defaults.scale()),
-        null);
+    return problem.model.elasticNet == 0
+        && problem.model.classWeights == null
+        && problem.table.holdoutShare == null
+        && problem.validationShare() == null
+        && experiment.target().quality() == null
+        && loader.notes().sample() == null
+        && defaults.scale().equals(named.defaultScale());
   }
 
   private void requireKnownClasses(
-      LoadedProblem.Input input, @Nullable JavaRDD<ExampleBlock> validation, Model model) {
+      @Nullable JavaRDD<ExampleBlock> validation, InputSchema schema, Model model) {
     ModelOptions spec = experiment.problem().model;
-    int numClasses = input.schema().classes().size();
+    int numClasses = schema.classes().size();
     require(
         !spec.name.equals(ModelOptions.NETWORK)
             || experiment.problem().classes != null
@@ -229,7 +224,7 @@ record ProblemLoader(
         numClasses);
 
     require(
-        validation == null || LoadedProblem.hasKnownClasses(validation, input, model),
+        validation == null || LoadedProblem.hasKnownClasses(validation, schema, model),
         "--validation: expected only the %d classes of the training data; remove the other rows",
         numClasses);
   }
@@ -239,34 +234,24 @@ record ProblemLoader(
     return Experiment.manifest(experiment.settings(), HadoopConf.of(loader.spark().sparkContext()));
   }
 
-  LoadedProblem problem(
+  /** Returns the problem of rows that are assigned already. */
+  TrainingProblem training(
       Objective objective,
-      LoadedProblem.Input input,
+      TrainingData data,
       @Nullable JavaRDD<ExampleBlock> validation,
-      List<Decision> earlier,
-      @Nullable Double optimum,
-      Map<String, String> found,
-      @Nullable LoadedRatings ratings) {
-    TrainingProblem training =
-        new TrainingProblem(
-            objective,
-            unused -> input.data(),
-            null,
-            () -> validation,
-            Requests.generalization(experiment),
-            earlier,
-            false,
-            null);
-    return problem(
-        training,
-        input,
-        optimum,
-        found,
-        ratings,
-        // A test set of examples outlives each of the fits on them.
-        ratings == null ? input.data()::release : input.data()::unpersist);
+      List<Decision> earlier) {
+    return new TrainingProblem(
+        objective,
+        unused -> data,
+        null,
+        () -> validation,
+        Requests.generalization(experiment),
+        earlier,
+        false,
+        null);
   }
 
+  /** Adds the facts for the terminal and {@code runs.json}. */
   LoadedProblem problem(
       TrainingProblem training,
       LoadedProblem.Input input,
@@ -285,13 +270,10 @@ record ProblemLoader(
     if (numTestRows != null && !problem.isGenerated()) {
       boolean isHeldOut =
           problem.table.holdoutShare != null || (spec.isRatings() && problem.test == null);
+      String unit = ratings != null && ratings.isImplicit() ? "pair" : "row";
       loader
           .notes()
-          .add(
-              "Test set",
-              InputNotes.count(
-                      numTestRows, ratings != null && ratings.isImplicit() ? "pair" : "row")
-                  + (isHeldOut ? " held out" : ""));
+          .add("Test set", InputNotes.count(numTestRows, unit) + (isHeldOut ? " held out" : ""));
     }
     Map<String, String> details = problem.details(experiment.seed());
     details.putAll(found);

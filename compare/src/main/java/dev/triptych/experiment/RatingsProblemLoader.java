@@ -18,6 +18,7 @@ import dev.triptych.ml.recommendation.RatingProblem;
 import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.data.RatingTable;
 import dev.triptych.spark.data.Ratings;
+import dev.triptych.spark.data.TrainingData;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,13 +76,7 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
 
   /** Like {@link #layOut}, for a problem that also closes the ratings. */
   private LoadedProblem owning(@Nullable RatingProblem tested) {
-    LoadedProblem problem = layOut(tested);
-    return problem.with(
-        () -> {
-          problem.close();
-          ratings.close();
-        },
-        null);
+    return layOut(tested).alsoReleasing(ratings::close);
   }
 
   /** Lays out the ratings for their solver. A problem that was tested passes on its penalty. */
@@ -186,15 +181,16 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
     ModelOptions spec = load.experiment().problem().model;
     Ratings rows = ratings.asRows(load.loader().options());
     Model model = rows.model(spec.factors, true, initialScale(load.experiment()));
+    Objective objective =
+        new Objective(model, Regularizer.elasticNet(spec.lambda, spec.elasticNet));
+    TrainingData data = rows.data().asGiven("ratings");
     return load.problem(
-        new Objective(model, Regularizer.elasticNet(spec.lambda, spec.elasticNet)),
-        new LoadedProblem.Input(
-            rows.data().asGiven("ratings"), ratings.source.schema(), null, rows),
-        null,
-        List.of(RatingsPlan.line(solver)),
+        load.training(objective, data, null, List.of(RatingsPlan.line(solver))),
+        new LoadedProblem.Input(data, ratings.source.schema(), null, rows),
         null,
         sizes(rows.users().length, rows.items().length),
-        ratings);
+        ratings,
+        data::unpersist);
   }
 
   /** Adds an option with which another command of {@code mf} also steps on single ratings. */

@@ -62,7 +62,7 @@ import scala.Predef;
  * Where labels, weights or vectors look odd, MLlib itself reads them, so that they are reported in
  * its words.
  */
-public final class DatasetRows implements AutoCloseable {
+public final class DatasetRows implements LearnerBatch {
   private final ModeParams<?> params;
 
   private final Dataset<Row> table;
@@ -154,6 +154,7 @@ public final class DatasetRows implements AutoCloseable {
    *
    * @throws IllegalArgumentException if there are none, in MLlib's words
    */
+  @Override
   public DatasetStatistics statistics() {
     if (statistics == null) {
       DatasetRows owner = SharedRows.load(table, this);
@@ -179,14 +180,20 @@ public final class DatasetRows implements AutoCloseable {
     return () -> InternalRows.planned(read);
   }
 
-  /** Like {@link #statistics}, but accepts a dataset without rows. */
-  public DatasetStatistics statisticsOfAny() {
+  /** Lets {@link #statistics} accept a dataset without rows, and returns this. */
+  public DatasetRows orEmpty() {
     mayBeEmpty = true;
-    return statistics();
+    return this;
   }
 
-  /** Makes the columns the features that occur and these ascending ones, and returns them. */
-  int[] keepColumns(int[] required) {
+  @Override
+  public long keyOf(int column) {
+    return column;
+  }
+
+  @Override
+  public long[] keys(long[] wanted) {
+    int[] required = Arrays.stream(wanted).mapToInt(key -> (int) key).toArray();
     DatasetStatistics seen = statistics();
     int[] all = columns == null ? IntStream.range(0, seen.numFeatures()).toArray() : columns;
     IntStream stored = IntStream.range(0, all.length).filter(j -> seen.features().count(j) > 0);
@@ -202,10 +209,11 @@ public final class DatasetRows implements AutoCloseable {
       statistics =
           new DatasetStatistics(seen.numFeatures(), features, seen.labels(), seen.classWeights());
     }
-    return kept;
+    return Arrays.stream(kept).asLongStream().toArray();
   }
 
   /** Returns the rows as they were read for the {@link #statistics}, over all features. */
+  @Override
   public JavaRDD<ExampleBlock> blocks() {
     return Objects.requireNonNull(packed).blocks();
   }
@@ -221,18 +229,9 @@ public final class DatasetRows implements AutoCloseable {
   /** Plans the memory of a direct solver, after reading the rows. */
   public GramPlan gramPlan() {
     return GramPlan.of(
-        statisticsOfAny().numFeatures(), Objects.requireNonNull(packed).numBytes(), resources());
-  }
-
-  /** Adds rows over the {@linkplain #keepColumns kept columns}; a Spark job. */
-  void add(ExampleBlock more) {
-    DatasetStatistics seen = statistics();
-    ExampleBlock wide = columns == null ? more : more.renumbered(columns, seen.numFeatures());
-    boolean isDense = 2 * wide.numStored() > (long) wide.numRows() * wide.numFeatures();
-    packed =
-        Objects.requireNonNull(packed)
-            .plus(LearnerBatch.distributed(isDense ? wide.toDense() : wide, spark()));
-    statistics = seen.plus(more);
+        orEmpty().statistics().numFeatures(),
+        Objects.requireNonNull(packed).numBytes(),
+        resources());
   }
 
   /** Returns a copy that has read the rows and owns their cache. */
@@ -367,6 +366,20 @@ public final class DatasetRows implements AutoCloseable {
         new DataProfile(seen.labels(), seen.features()));
   }
 
+  @Override
+  public TrainingData assign(Request request, Model model, ExampleBlock replayed) {
+    if (replayed.numRows() > 0) {
+      DatasetStatistics seen = statistics();
+      ExampleBlock wide =
+          columns == null ? replayed : replayed.renumbered(columns, seen.numFeatures());
+      packed =
+          Objects.requireNonNull(packed)
+              .plus(LearnerBatch.distributed(wide.denseIfFull(), spark()));
+      statistics = seen.plus(replayed);
+    }
+    return assign(request, model);
+  }
+
   /**
    * Reads the rows of {@code validationIndicatorCol} for this model, or returns null; a Spark job.
    */
@@ -400,15 +413,14 @@ public final class DatasetRows implements AutoCloseable {
   /** Checks the range of the labels, and returns the transform to those of a model. */
   private BlockTransform labeling(LabelKind kind, FeatureStatistics seen) {
     String labelCol = ((PredictorParams) params).getLabelCol();
-    LabelRule.Reader labels =
-        new LabelRule.Reader(
-            new LabelRule(kind, kind == LabelKind.BINARY ? Map.of(0.0, -1.0, 1.0, 1.0) : Map.of()));
+    LabelRule rule =
+        new LabelRule(kind, kind == LabelKind.BINARY ? Map.of(0.0, -1.0, 1.0, 1.0) : Map.of());
     for (double label : new double[] {seen.min(0), seen.max(0)}) {
       require(
-          !Double.isNaN(labels.read(label)),
+          !Double.isNaN(rule.apply(label)),
           "column %s: %s, got %s",
           labelCol,
-          labels.expected(label),
+          rule.expected(),
           label);
     }
     return block -> kind == LabelKind.BINARY ? withSigns(block, labelCol) : block;

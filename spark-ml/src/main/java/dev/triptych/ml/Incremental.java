@@ -48,7 +48,7 @@ public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Par
         IntFunction<Model> model,
         Penalty penalty) {
       return new Learnable(
-          rows.andThen(LearnerBatch::of),
+          rows.andThen(DatasetRows::orEmpty),
           model,
           penalty,
           (trained, weights, keys, numFeatures) ->

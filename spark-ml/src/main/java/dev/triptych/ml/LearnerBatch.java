@@ -5,7 +5,6 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Request;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
-import java.util.Arrays;
 import java.util.List;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
@@ -41,43 +40,4 @@ public interface LearnerBatch extends AutoCloseable {
 
   @Override
   void close();
-
-  /** Returns a batch of feature vectors. */
-  static LearnerBatch of(DatasetRows rows) {
-    return new LearnerBatch() {
-      @Override
-      public DatasetStatistics statistics() {
-        return rows.statisticsOfAny();
-      }
-
-      @Override
-      public JavaRDD<ExampleBlock> blocks() {
-        return rows.blocks();
-      }
-
-      @Override
-      public long keyOf(int column) {
-        return column;
-      }
-
-      @Override
-      public long[] keys(long[] required) {
-        int[] features = Arrays.stream(required).mapToInt(key -> (int) key).toArray();
-        return Arrays.stream(rows.keepColumns(features)).asLongStream().toArray();
-      }
-
-      @Override
-      public TrainingData assign(Request request, Model model, ExampleBlock replayed) {
-        if (replayed.numRows() > 0) {
-          rows.add(replayed);
-        }
-        return rows.assign(request, model);
-      }
-
-      @Override
-      public void close() {
-        rows.close();
-      }
-    };
-  }
 }

@@ -2,7 +2,6 @@ package dev.triptych.core.data;
 
 import java.io.Serializable;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -30,56 +29,19 @@ public final class CompactBlock implements Serializable {
   }
 
   /**
-   * The block over the given features.
+   * The block over the given features, which are ascending.
    *
-   * @param features {@link #featuresOf} the block
    * @param frequency p_k by column: {@code features[k]} is stored in this share of all examples
    * @throws IllegalArgumentException if the block stores another feature
    */
   public static CompactBlock of(ExampleBlock block, int[] features, FeatureFrequency frequency) {
-    return new CompactBlock(features, block.withColumns(features), frequency);
-  }
-
-  /** The same with the counts of only the features that occur. */
-  public static CompactBlock of(ExampleBlock block, FeatureHistogram all, long numRows) {
-    int[] features = featuresOf(block);
-    long[] own = new long[features.length];
-    Arrays.setAll(own, k -> all.counts()[Arrays.binarySearch(all.features(), features[k])]);
-    return of(block, features, new FeatureFrequency(numRows, own));
+    return new CompactBlock(features, new FeatureIndex(features).renumber(block), frequency);
   }
 
   /** The block by itself, its frequencies counted among its own rows. */
   public static CompactBlock of(ExampleBlock block) {
-    int[] features = featuresOf(block);
-    ExampleBlock rows = block.withColumns(features);
-    int[] counts = new int[features.length];
-    rows.countStored(counts);
-    return new CompactBlock(features, rows, new FeatureFrequency(block.numRows(), counts));
-  }
-
-  /** The features that some row of the block stores, ascending. */
-  public static int[] featuresOf(ExampleBlock block) {
-    int[] stored = new int[Math.toIntExact(block.numStored())];
-    int next = 0;
-    for (int r = 0; r < block.numRows(); r++) {
-      int length = block.rowLength(r);
-      for (int k = 0; k < length; k++) {
-        stored[next++] = block.columnAt(r, k);
-      }
-    }
-    return distinct(stored);
-  }
-
-  /** The different ones of some features, ascending; sorts the array that it gets. */
-  public static int[] distinct(int[] features) {
-    Arrays.sort(features);
-    int numDistinct = 0;
-    for (int feature : features) {
-      if (numDistinct == 0 || feature != features[numDistinct - 1]) {
-        features[numDistinct++] = feature;
-      }
-    }
-    return Arrays.copyOf(features, numDistinct);
+    FeatureHistogram own = FeatureHistogram.of(block);
+    return of(block, own.features(), new FeatureFrequency(block.numRows(), own.counts()));
   }
 
   /** Returns other rows, already renumbered, over the same features. */

@@ -182,6 +182,11 @@ public final class ExampleBlock implements Serializable {
     return withLayout(numFeatures, true);
   }
 
+  /** Returns the same examples, dense if more than half of all values are stored. */
+  public ExampleBlock denseIfFull() {
+    return 2 * numStored() > (long) numRows() * numFeatures ? toDense() : this;
+  }
+
   /** Some rows, in this order and the same layout. */
   public ExampleBlock pick(int[] rows) {
     return gather(numFeatures, List.of(this), new int[rows.length], rows, isDense());
@@ -416,19 +421,6 @@ public final class ExampleBlock implements Serializable {
   /** The same examples with every stored value of column j multiplied by {@code factors[j]}. */
   public ExampleBlock scaleColumns(double[] factors) {
     return withRows(BlockTransforms.scaleColumns(rows(), factors));
-  }
-
-  /**
-   * The same examples over {@code features.length} columns, column k standing for feature {@code
-   * features[k]}. Shares all but the column numbers with this block.
-   *
-   * @param features ascending
-   * @throws IllegalArgumentException if a row stores a feature that is not among them, or the block
-   *     is dense
-   */
-  public ExampleBlock withColumns(int[] features) {
-    require(!isDense(), "a dense block stores every feature");
-    return new FeatureIndex(features).renumber(this);
   }
 
   /**

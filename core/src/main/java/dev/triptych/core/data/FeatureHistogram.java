@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** The features that occur in some rows, and the number of rows that store each. Immutable. */
@@ -45,10 +46,18 @@ public final class FeatureHistogram implements Serializable {
           IntStream.range(0, numFeatures).filter(j -> all[j] > 0).toArray(),
           Arrays.stream(all).filter(count -> count > 0).toArray());
     }
-    // Merging histograms of similar size keeps the total cost at O(n log n).
+    return sum(blocks, FeatureHistogram::of);
+  }
+
+  /**
+   * Adds up the histograms of some parts. Merging those of similar size keeps the cost at O(n log
+   * n).
+   */
+  public static <T> FeatureHistogram sum(
+      Iterator<T> parts, Function<T, FeatureHistogram> histogram) {
     Deque<FeatureHistogram> stack = new ArrayDeque<>();
-    while (blocks.hasNext()) {
-      FeatureHistogram top = bySorting(blocks.next());
+    while (parts.hasNext()) {
+      FeatureHistogram top = histogram.apply(parts.next());
       while (!stack.isEmpty() && stack.getFirst().features.length / 2 <= top.features.length) {
         top = stack.pop().merge(top);
       }
@@ -58,11 +67,12 @@ public final class FeatureHistogram implements Serializable {
         .reduce(new FeatureHistogram(new int[0], new long[0]), FeatureHistogram::merge);
   }
 
-  private static FeatureHistogram bySorting(ExampleBlock block) {
+  /** Counts the rows of one block, in memory proportional to its values. */
+  public static FeatureHistogram of(ExampleBlock block) {
     int[] sorted =
         Objects.requireNonNull(block.withLayout(block.numFeatures(), false).rows().columns).clone();
     Arrays.sort(sorted);
-    long[] counts = new long[sorted.length];
+    long[] counts = new long[Math.min(sorted.length, block.numFeatures())];
     int size = 0;
     for (int feature : sorted) {
       if (size == 0 || feature != sorted[size - 1]) {
@@ -71,6 +81,11 @@ public final class FeatureHistogram implements Serializable {
       counts[size - 1]++;
     }
     return new FeatureHistogram(Arrays.copyOf(sorted, size), Arrays.copyOf(counts, size));
+  }
+
+  /** Returns the counts of some ascending features, all of which occur. */
+  public long[] countsOf(int[] some) {
+    return Arrays.stream(some).mapToLong(j -> counts[Arrays.binarySearch(features, j)]).toArray();
   }
 
   /** Returns the features of two ascending sets, ascending. */

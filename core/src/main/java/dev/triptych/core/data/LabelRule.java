@@ -36,7 +36,7 @@ public record LabelRule(LabelKind kind, Map<Double, Double> map) implements Seri
   }
 
   /** The label, or NaN when it is not allowed. */
-  private double apply(double raw) {
+  public double apply(double raw) {
     if (!map.isEmpty()) {
       return map.getOrDefault(raw + 0.0, Double.NaN);
     }
@@ -49,7 +49,7 @@ public record LabelRule(LabelKind kind, Map<Double, Double> map) implements Seri
   }
 
   /** What to say when {@link #apply} refuses. */
-  private String expected() {
+  public String expected() {
     if (!map.isEmpty()) {
       return "expected one of the labels "
           + map.keySet().stream().sorted().map(LabelRule::show).toList();

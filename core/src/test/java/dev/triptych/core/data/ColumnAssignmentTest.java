@@ -46,8 +46,8 @@ class ColumnAssignmentTest {
       assertThat(parts.get(worker).numStored())
           .isEqualTo(columns.load(worker))
           .isCloseTo(rows.numStored() / WORKERS, within(1L));
-      assertThat(CompactBlock.featuresOf(parts.get(worker)).length)
-          .isCloseTo(CompactBlock.featuresOf(rows).length / WORKERS, withinPercentage(5));
+      assertThat(CompactBlock.of(parts.get(worker)).features().length)
+          .isCloseTo(CompactBlock.of(rows).features().length / WORKERS, withinPercentage(5));
     }
   }
 

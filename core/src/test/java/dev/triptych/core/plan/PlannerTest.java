@@ -173,7 +173,7 @@ class PlannerTest {
   @ValueSource(ints = {100, 2048, 7000})
   void theSampleTellsHowManyFeaturesABatchTouches(int batchSize) {
     Scenario scenario = Scenario.clicks(SERVER);
-    double actual = CompactBlock.featuresOf(scenario.rows(batchSize, 2)).length;
+    double actual = CompactBlock.of(scenario.rows(batchSize, 2)).features().length;
 
     assertThat(Messages.touchedFeatures(scenario.rows(2048, 1), batchSize))
         .isBetween(0.9 * actual, 1.1 * actual);

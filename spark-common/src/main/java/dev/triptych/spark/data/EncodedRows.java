@@ -117,6 +117,10 @@ public final class EncodedRows implements AutoCloseable {
         > DENSE_ABOVE * (double) packed.index.numRows() * numFeatures;
   }
 
+  public long numRows() {
+    return packed.index.numRows();
+  }
+
   public int numFeatures() {
     return encoding.numFeatures;
   }

@@ -8,7 +8,6 @@ import dev.triptych.core.data.FeatureIndex;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -28,14 +27,12 @@ final class FeatureCounts implements Serializable {
 
   private final int from;
   private final int to;
-  private final int[] features;
-  private final long[] counts;
+  private final FeatureHistogram histogram;
 
   private FeatureCounts(int from, int to, int[] features, long[] counts) {
     this.from = from;
     this.to = to;
-    this.features = features;
-    this.counts = counts;
+    this.histogram = new FeatureHistogram(features, counts);
   }
 
   /** Returns one block without rows per partition, with its features and their frequencies. */
@@ -91,38 +88,22 @@ final class FeatureCounts implements Serializable {
   /** Adds up the pieces of one range, and answers each with the sums of its own features. */
   private static Iterator<FeatureCounts> sums(Iterator<FeatureCounts> pieces) {
     List<FeatureCounts> all = IteratorUtils.toList(pieces);
-    int[] union = CompactBlock.distinct(joined(all));
-    FeatureIndex index = new FeatureIndex(union);
-    long[] sums = new long[union.length];
-    for (FeatureCounts piece : all) {
-      for (int k = 0; k < piece.features.length; k++) {
-        sums[index.positionOf(piece.features[k])] += piece.counts[k];
-      }
-    }
-    return all.stream()
-        .map(
-            piece -> {
-              long[] own = new long[piece.features.length];
-              Arrays.setAll(own, k -> sums[index.positionOf(piece.features[k])]);
-              return new FeatureCounts(piece.to, piece.from, piece.features, own);
-            })
-        .iterator();
+    FeatureHistogram sums = FeatureHistogram.sum(all.iterator(), piece -> piece.histogram);
+    return IteratorUtils.transformedIterator(
+        all.iterator(),
+        piece -> {
+          int[] own = piece.histogram.features();
+          return new FeatureCounts(piece.to, piece.from, own, sums.countsOf(own));
+        });
   }
 
   private static CompactBlock columns(Iterator<FeatureCounts> sums, long numRows, int numFeatures) {
-    List<FeatureCounts> pieces = IteratorUtils.toList(sums);
-    pieces.sort(Comparator.comparingInt(piece -> piece.from));
-    long[] counts = pieces.stream().flatMapToLong(piece -> Arrays.stream(piece.counts)).toArray();
-    int[] features = joined(pieces);
-    if (features.length >= Math.max(MANY_FEATURES, numFeatures / 4)) {
-      // Keeping all features costs less than renumbering every block in every epoch.
-      counts = new FeatureHistogram(features, counts).countsOfAll(numFeatures);
-      features = IntStream.range(0, numFeatures).toArray();
-    }
-    return CompactBlock.of(ExampleBlock.empty(0), features, new FeatureFrequency(numRows, counts));
-  }
-
-  private static int[] joined(List<FeatureCounts> pieces) {
-    return pieces.stream().flatMapToInt(piece -> Arrays.stream(piece.features)).toArray();
+    FeatureHistogram own = FeatureHistogram.sum(sums, piece -> piece.histogram);
+    // With many features, keeping all costs less than renumbering every block in every epoch.
+    boolean keepsAll = own.features().length >= Math.max(MANY_FEATURES, numFeatures / 4);
+    return CompactBlock.of(
+        ExampleBlock.empty(0),
+        keepsAll ? IntStream.range(0, numFeatures).toArray() : own.features(),
+        new FeatureFrequency(numRows, keepsAll ? own.countsOfAll(numFeatures) : own.counts()));
   }
 }

@@ -36,7 +36,10 @@ final class InputBlocks implements Iterator<InputBlock> {
     /** Largest feature number so far, stored or zero. */
     int numFeatures();
 
-    LabelRule.Reader labels();
+    /** See {@link LabelRule.Reader#negative}. */
+    default double negativeLabel() {
+      return Double.NaN;
+    }
 
     /** Chooses the layout of a complete block. */
     default ExampleBlock finish(ExampleBlock block) {
@@ -79,7 +82,7 @@ final class InputBlocks implements Iterator<InputBlock> {
     }
     InputBlock.Summary summary = new InputBlock.Summary(file.toString(), start);
     RecordParser ofFile = parser;
-    boolean isNegativeKnown = !Double.isNaN(ofFile.labels().negative());
+    boolean isNegativeKnown = !Double.isNaN(ofFile.negativeLabel());
     while (next != null
         && parser == ofFile
         && rows.numEntries() < MAX_ENTRIES
@@ -92,9 +95,9 @@ final class InputBlocks implements Iterator<InputBlock> {
         next = null;
         break;
       }
-      if (!isNegativeKnown && !Double.isNaN(ofFile.labels().negative())) {
+      if (!isNegativeKnown && !Double.isNaN(ofFile.negativeLabel())) {
         isNegativeKnown = true;
-        summary.negativeLabel = ofFile.labels().negative();
+        summary.negativeLabel = ofFile.negativeLabel();
         summary.negativeLabelAt = summary.numRecords;
       }
       summary.numRecords++;

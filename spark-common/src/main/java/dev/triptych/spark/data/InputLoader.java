@@ -12,6 +12,7 @@ import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.Holdout;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
+import dev.triptych.spark.read.RawTable.Notation;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.read.RowLimit;
@@ -56,20 +57,26 @@ public record InputLoader(
       DataSource source, @Nullable DataSource test, @Nullable DataSource validation) {
     return ReadFailure.unwrapped(
         () -> {
-          OpenSource training = OpenSource.of(spark, source, reading);
+          OpenSource training = open(source);
           // Opened now, so that a missing file is reported before the training set is read.
-          OpenSource testing = test == null ? null : OpenSource.of(spark, test, reading);
-          OpenSource validating =
-              validation == null ? null : OpenSource.of(spark, validation, reading);
+          OpenSource testing = openTest(test);
+          OpenSource validating = openTest(validation);
           DataFiles libsvm = training.libsvm();
           if (libsvm != null) {
             return withTestSets(fit(libsvm), testing, validating);
           }
-          RawTable table =
-              limit.apply(training.table(columns.expectedNames(), null, notes), notes::sampled);
+          RawTable table = training.table(columns.expectedNames(), null, notes);
           Function<RawTable, ParsedInput> read = raw -> withTestSets(fit(raw), testing, validating);
           return holdout == null ? read.apply(table) : Holdout.withSnapshot(table, read);
         });
+  }
+
+  private OpenSource open(DataSource source) {
+    return OpenSource.of(spark, source, reading, Notation.USUAL).limited(limit, notes::sampled);
+  }
+
+  private @Nullable OpenSource openTest(@Nullable DataSource source) {
+    return source == null ? null : open(source).limited(testLimit(), testSample());
   }
 
   private ParsedInput withTestSets(
@@ -121,60 +128,45 @@ public record InputLoader(
   /** Opens a table of users, items and optional ratings, and any test table. */
   public RatingSource openRatings(
       DataSource source, @Nullable DataSource test, @Nullable Boolean isImplicit) {
-    return ReadFailure.unwrapped(
-        () -> {
-          OpenSource opened = OpenSource.of(spark, source, reading);
-          OpenSource testing = test == null ? null : OpenSource.of(spark, test, reading);
-          DataFiles libsvm = opened.libsvm();
-          DataFiles testLibsvm = testing == null ? null : testing.libsvm();
-          require(
-              testing == null || (libsvm == null) == (testLibsvm == null),
-              "%s: expected two tables or two LIBSVM files of ratings, got one of each",
-              Setting.TEST);
-          if (libsvm != null) {
-            return new RatingSource(
-                ratings(libsvm, limit, notes::sampled),
-                testLibsvm == null ? null : ratings(testLibsvm, testLimit(), testSample()),
-                InputSchema.ofRatings(),
-                null);
-          }
-          RatingsEncoder encoder = new RatingsEncoder(reading, columns, notes);
-          RawTable raw =
-              limit.apply(opened.table(encoder.expectedNames(), null, notes), notes::sampled);
-          RawTable testRaw =
-              testing == null
-                  ? null
-                  : testLimit()
-                      .apply(testing.table(raw.names(), raw.notation(), notes), testSample());
-          RatingsEncoder.Encoded encoded = encoder.fit(raw, testRaw, isImplicit);
-          Dataset<Row> testRows = encoded.test();
-          return new RatingSource(
-              TableRows.input(raw.name(), encoded.training(), options.labels()),
-              testRows == null
-                  ? null
-                  : TableRows.input(Setting.TEST.toString(), testRows, options.labels()),
-              encoded.schema(),
-              encoded.ids());
-        });
+    return ReadFailure.unwrapped(() -> ratings(open(source), openTest(test), isImplicit));
   }
 
-  private Input ratings(DataFiles libsvm, RowLimit rows, RowLimit.Listener sampled) {
-    return LibsvmInput.of(
-        libsvm.name(),
-        rows.apply(libsvm.lines(), sampled),
-        options.labels(),
-        null,
-        false,
-        Objects.requireNonNullElse(reading.indexBase(), 1));
+  private RatingSource ratings(
+      OpenSource training, @Nullable OpenSource testing, @Nullable Boolean isImplicit) {
+    require(
+        testing == null || (training.libsvm() == null) == (testing.libsvm() == null),
+        "%s: expected two tables or two LIBSVM files of ratings, got one of each",
+        Setting.TEST);
+    LabelRule labels = options.labels();
+    if (training.libsvm() != null) {
+      int indexBase = Objects.requireNonNullElse(reading.indexBase(), 1);
+      return new RatingSource(
+          training.examples(labels, null, false, indexBase),
+          testing == null ? null : testing.examples(labels, null, false, indexBase),
+          InputSchema.ofRatings(),
+          null);
+    }
+    RatingsEncoder encoder = new RatingsEncoder(reading, columns, notes);
+    RawTable raw = training.table(encoder.expectedNames(), null, notes);
+    RawTable testRaw = testing == null ? null : testing.table(raw.names(), raw.notation(), notes);
+    RatingsEncoder.Encoded encoded = encoder.fit(raw, testRaw, isImplicit);
+    Dataset<Row> testRows = encoded.test();
+    return new RatingSource(
+        TableRows.input(raw.name(), encoded.training(), labels),
+        testRows == null ? null : TableRows.input(Setting.TEST.toString(), testRows, labels),
+        encoded.schema(),
+        encoded.ids());
   }
 
   /** Reads the IDs in a table's column of this name, or in a plain list. */
   public static Dataset<Row> users(
       SparkSession spark, DataSource source, ReadOptions reading, String name, InputNotes notes) {
-    OpenSource opened = OpenSource.of(spark, source, reading);
+    OpenSource opened = OpenSource.of(spark, source, reading, Notation.USUAL);
     DataFiles files = opened.files();
     OpenSource table =
-        files == null ? opened : OpenSource.of(spark, source, files.optionsForList(name));
+        files == null
+            ? opened
+            : OpenSource.of(spark, source, files.optionsForList(name), Notation.USUAL);
     return new RatingsEncoder(reading, ColumnOptions.ofLabel(null), notes)
         .users(table.table(List.of(name, "_c0"), null, notes), name);
   }
@@ -311,8 +303,7 @@ public record InputLoader(
     InputSchema schema = training.schema();
     DataFiles libsvm = test.libsvm();
     if (libsvm == null) {
-      RawTable raw =
-          testLimit().apply(test.table(schema.columns(), schema.notation(), notes), testSample());
+      RawTable raw = test.table(schema.columns(), schema.notation(), notes);
       return TableRows.input(
           raw.name(),
           encoder().encodeTest(raw, schema),
@@ -324,13 +315,7 @@ public record InputLoader(
             && !new ClassLabels(schema.classes()).keepsSpelling(),
         "%s: expected a table with the columns of the training data, got LIBSVM",
         libsvm.name());
-    return LibsvmInput.of(
-        libsvm.name(),
-        testLimit().apply(libsvm.lines(), testSample()),
-        training.rule(),
-        training.rows().numFeatures(),
-        true,
-        schema.indexBase());
+    return test.examples(training.rule(), training.rows().numFeatures(), true, schema.indexBase());
   }
 
   private RowLimit testLimit() {

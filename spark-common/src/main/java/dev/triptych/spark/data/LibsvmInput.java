@@ -124,8 +124,8 @@ final class LibsvmInput {
     }
 
     @Override
-    public LabelRule.Reader labels() {
-      return parser.labels();
+    public double negativeLabel() {
+      return parser.labels().negative();
     }
   }
 }

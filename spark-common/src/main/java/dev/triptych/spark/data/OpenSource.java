@@ -1,23 +1,31 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.data.LabelRule;
+import dev.triptych.core.data.LibsvmParser;
 import dev.triptych.spark.read.DataFiles;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.RawTable.Notation;
 import dev.triptych.spark.read.ReadOptions;
+import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.read.TableFolder;
 import java.util.Collection;
 import java.util.Objects;
 import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 
-/** A source that is known to exist: either files, or a table of a catalog or a connector. */
-record OpenSource(@Nullable DataFiles files, @Nullable RawTable sparkTable) {
-  static OpenSource of(SparkSession spark, DataSource source, ReadOptions options) {
-    return of(spark, source, options, Notation.USUAL);
-  }
-
+/**
+ * A source that is known to exist: either files, or a table of a catalog or a connector.
+ *
+ * @param limit may replace its rows by a sample, of which {@code sampled} hears
+ */
+record OpenSource(
+    @Nullable DataFiles files,
+    @Nullable RawTable sparkTable,
+    RowLimit limit,
+    RowLimit.Listener sampled) {
+  /** Opens all rows. */
   static OpenSource of(
       SparkSession spark, DataSource source, ReadOptions options, Notation trained) {
     String name = source.name();
@@ -25,8 +33,13 @@ record OpenSource(@Nullable DataFiles files, @Nullable RawTable sparkTable) {
         name.startsWith(DataSource.TABLE)
             ? RawTable.ofCatalog(spark, name, name.substring(DataSource.TABLE.length()))
             : source.paths().size() == 1 ? TableFolder.open(spark, name) : null;
-    return new OpenSource(
-        table == null ? DataFiles.open(spark, source.paths(), options, trained) : null, table);
+    DataFiles files =
+        table == null ? DataFiles.open(spark, source.paths(), options, trained) : null;
+    return new OpenSource(files, table, RowLimit.NONE, (description, share) -> {});
+  }
+
+  OpenSource limited(RowLimit rows, RowLimit.Listener listener) {
+    return new OpenSource(files, sparkTable, rows, listener);
   }
 
   /** Returns the files if they are LIBSVM, else null. */
@@ -34,8 +47,23 @@ record OpenSource(@Nullable DataFiles files, @Nullable RawTable sparkTable) {
     return files != null && files.format() == FileFormat.LIBSVM ? files : null;
   }
 
+  /** Reads LIBSVM files; takes the arguments of {@link LibsvmParser}. */
+  Input examples(
+      LabelRule labels, @Nullable Integer numFeatures, boolean ignoreAbove, int indexBase) {
+    DataFiles text = Objects.requireNonNull(files);
+    return LibsvmInput.of(
+        text.name(),
+        limit.apply(text.lines(), sampled),
+        labels,
+        numFeatures,
+        ignoreAbove,
+        indexBase);
+  }
+
   /** Reads any other source; see {@link DataFiles#table}. */
   RawTable table(Collection<String> names, @Nullable Notation trained, InputNotes notes) {
-    return files == null ? Objects.requireNonNull(sparkTable) : files.table(names, trained, notes);
+    return limit.apply(
+        files == null ? Objects.requireNonNull(sparkTable) : files.table(names, trained, notes),
+        sampled);
   }
 }

@@ -103,7 +103,7 @@ final class TableRows implements InputBlocks.RecordParser {
   }
 
   @Override
-  public LabelRule.Reader labels() {
-    return labels;
+  public double negativeLabel() {
+    return labels.negative();
   }
 }

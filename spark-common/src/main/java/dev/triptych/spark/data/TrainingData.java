@@ -363,7 +363,14 @@ public final class TrainingData {
   public List<CompactBlock> collectCompact() {
     List<ExampleBlock> all = collectByWorker();
     FeatureHistogram histogram = FeatureHistogram.of(all.iterator(), numFeatures());
-    return all.stream().map(block -> CompactBlock.of(block, histogram, numRows())).toList();
+    return all.stream()
+        .map(
+            block -> {
+              int[] own = FeatureHistogram.of(block).features();
+              return CompactBlock.of(
+                  block, own, new FeatureFrequency(numRows(), histogram.countsOf(own)));
+            })
+        .toList();
   }
 
   /**

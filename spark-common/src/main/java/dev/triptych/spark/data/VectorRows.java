@@ -3,8 +3,6 @@ package dev.triptych.spark.data;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.data.LabelRule;
-import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.spark.read.InternalRows;
 import java.math.BigInteger;
 import org.apache.spark.api.java.JavaRDD;
@@ -20,7 +18,7 @@ final class VectorRows implements InputBlocks.RecordParser {
   private static final int LOCAL_TASKS_PER_CORE = 4;
 
   private final double largestClass;
-  private final LabelRule.Reader labels = new LabelRule.Reader(LabelRule.of(LabelKind.REAL));
+
   private int numFeatures = -1;
   private int[] indices = {};
   private double[] values = {};
@@ -128,9 +126,7 @@ final class VectorRows implements InputBlocks.RecordParser {
 
   @Override
   public ExampleBlock finish(ExampleBlock block) {
-    return 2 * block.numStored() > (long) block.numRows() * block.numFeatures()
-        ? block.toDense()
-        : block;
+    return block.denseIfFull();
   }
 
   private static void requireValid(boolean condition) {
@@ -142,10 +138,5 @@ final class VectorRows implements InputBlocks.RecordParser {
   @Override
   public int numFeatures() {
     return Math.max(0, numFeatures);
-  }
-
-  @Override
-  public LabelRule.Reader labels() {
-    return labels;
   }
 }

@@ -172,7 +172,7 @@ public final class SnapshotEvaluator {
     JavaRDD<double[]> parts =
         test.map(
             block -> {
-              CompactBlock rows = CompactBlock.of(block.withLayout(block.numFeatures(), false));
+              CompactBlock rows = CompactBlock.of(block);
               double[] used = SparseWeights.restrict(shared.get()::get, rows.features(), model);
               Model compact = model.withNumFeatures(rows.features().length);
               return new double[] {metric.sum(compact, rows.rows(), used), block.numRows()};

@@ -72,7 +72,7 @@ class FeatureCountsIT {
     for (int worker = 0; worker < blocks.size(); worker++) {
       ExampleBlock block = blocks.get(worker);
       CompactBlock mine = compact.get(worker);
-      assertThat(mine.features()).isEqualTo(CompactBlock.featuresOf(block)).isSorted();
+      assertThat(mine.features()).isEqualTo(CompactBlock.of(block).features()).isSorted();
       double[] own = new double[mine.features().length];
       for (int k = 0; k < own.length; k++) {
         own[k] = weights[mine.features()[k]];

@@ -102,7 +102,7 @@ class TableEncodingIT {
     ExampleBlock block = input.data().blocks().first();
     assertThat(block.numFeatures()).isEqualTo(8192);
     assertThat(block.numStored()).isEqualTo(3000);
-    assertThat(CompactBlock.featuresOf(block).length).isBetween(1300, 1500);
+    assertThat(CompactBlock.of(block).features().length).isBetween(1300, 1500);
   }
 
   @ParameterizedTest

@@ -29,7 +29,7 @@ final class DirectFit {
    */
   static <E extends HasFitIntercept & HasRegParam> Estimate run(
       E params, DatasetRows rows, boolean hasOffsets, Function<RegressionRows, Estimate> solver) {
-    DatasetStatistics statistics = rows.statisticsOfAny();
+    DatasetStatistics statistics = rows.orEmpty().statistics();
     InvalidInputException.require(
         statistics.numRows() > 0,
         "%s: Sum of weights cannot be zero; expected at least one row with a positive weight",

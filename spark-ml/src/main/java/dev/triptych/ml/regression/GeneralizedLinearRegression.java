@@ -18,7 +18,6 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Incremental;
-import dev.triptych.ml.LearnerBatch;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -134,7 +133,7 @@ public class GeneralizedLinearRegression
     int numFeatures =
         hasOffsetFeature() || loss == null
             ? DatasetStatistics.numFeatures(dataset, getFeaturesCol())
-            : rows.statisticsOfAny().numFeatures();
+            : rows.orEmpty().statistics().numFeatures();
 
     boolean isSync = getMode().equals("sync") && !isSet(syncAlgorithm()) && !isModelParallel();
     Decision direct = GramPlan.solver(true, true, () -> numFeatures);
@@ -170,7 +169,7 @@ public class GeneralizedLinearRegression
 
   private Solver<GeneralizedLinearRegressionModel> direct(
       Decision solver, Dataset<?> dataset, DatasetRows rows) {
-    HessianPlan hessian = HessianPlan.of(rows.statisticsOfAny().features());
+    HessianPlan hessian = HessianPlan.of(rows.orEmpty().statistics().features());
     return Solver.direct(
             this,
             rows.gramPlan()
@@ -293,7 +292,7 @@ public class GeneralizedLinearRegression
         "what needs reweighted least squares, such as other families than gaussian, poisson and binomial");
     boolean isGaussian = loss instanceof SquaredLoss;
     return new Learnable(
-        batch -> LearnerBatch.of(rows(batch)),
+        batch -> rows(batch).orEmpty(),
         numClasses -> new LinearModel(Objects.requireNonNull(loss), 1, getFitIntercept()),
         new Penalty(
             labels ->
