@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A model that was trained on {@link DatasetRows}. Internal; public for the subpackages.
  *
- * @param of the rows' columns, which leave out the features that never occur
+ * @param model of the rows' columns, which leave out the features that never occur
  * @param run whose own weights may refer to scaled columns
  * @param residuals only for a linear regression, whose summary MLlib computes during the fit
  * @param converter makes a model of all features

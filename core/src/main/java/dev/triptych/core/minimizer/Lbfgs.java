@@ -22,8 +22,11 @@ public record Lbfgs(int memory, double firstStep, double @Nullable [] l1) {
   static final int MOST_MEMORY = 40;
   private static final long BYTES_FOR_PAIRS = 32L << 20;
 
-  public Lbfgs {
+  public Lbfgs(int memory, double firstStep, double @Nullable [] l1) {
     check(memory >= (l1 == null ? 0 : 1), "too little memory: %s", memory);
+    this.memory = memory;
+    this.firstStep = firstStep;
+    this.l1 = l1;
   }
 
   /** Returns the method for an objective's penalty in these coordinates. */

@@ -7,6 +7,7 @@ import dev.triptych.spark.transport.Desk;
 import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
+import dev.triptych.spark.transport.TransportException;
 import dev.triptych.spark.worker.TaskWait;
 import java.time.Duration;
 import java.util.List;
@@ -43,8 +44,7 @@ final class Rendezvous {
   /**
    * Joins from a task, and returns the addresses of all nodes in their order.
    *
-   * @throws RemoteFailureException if too few join in time; its message names the missing ones
-   * @throws TransportException if the driver cannot be reached
+   * @throws TransportException if the driver cannot be reached, or too few join in time
    */
   static List<Address> join(DeskAddress desk, Endpoint endpoint, int node, Duration maxWait)
       throws InterruptedException {

@@ -1,5 +1,6 @@
 package dev.triptych.spark.checkpoint;
 
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
 import dev.triptych.spark.checkpoint.CheckpointDirectory.PartTasks;
 import dev.triptych.spark.checkpoint.CheckpointDirectory.Saved;

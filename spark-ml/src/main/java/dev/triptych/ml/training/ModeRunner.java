@@ -1,6 +1,7 @@
 package dev.triptych.ml.training;
 
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
+import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.plan.Choice;
@@ -8,6 +9,7 @@ import dev.triptych.core.plan.Generalization;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Method;
 import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
