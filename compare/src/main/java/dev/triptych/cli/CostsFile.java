@@ -4,12 +4,13 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Calibration.Correction;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.Costs.Scatter;
-import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,7 +116,7 @@ final class CostsFile {
     Costs.Compute compute = costs.compute();
     Costs.Software software = costs.software();
     Costs.Network network = costs.network();
-    return Text.text(
+    return Choice.text(
             """
         # Cluster cost model, in seconds, for bin/triptych simulate --costs.
         # Written by a run on %s. You can edit these values.
@@ -154,7 +155,7 @@ final class CostsFile {
   private static String text(Calibration calibration) {
     StringBuilder text =
         new StringBuilder(
-            Text.text(
+            Choice.text(
                 """
                 # From real runs of one problem. gradient and messages are factors on compute and
                 # software; step and start are further seconds per step and per run.
@@ -167,7 +168,7 @@ final class CostsFile {
         .forEach(
             (plan, each) ->
                 text.append(
-                    Text.text(
+                    Choice.text(
                         "  %s: {gradient: %.2e, messages: %.2e, step: %.2e, start: %.2e}\n",
                         plan, each.gradient(), each.messages(), each.step(), each.start())));
     return text.toString();

@@ -1,7 +1,7 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.Text.text;
 import static dev.triptych.core.InvalidInputException.require;
+import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleGenerator;

@@ -19,7 +19,7 @@ import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.AsyncRunner;
 import dev.triptych.ml.training.ModeRunner;
 import dev.triptych.spark.transport.Address;
-import dev.triptych.sync.Parallelism;
+import dev.triptych.sync.SyncSettings.Parallelism;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package dev.triptych.cli;
 
-import static dev.triptych.cli.Text.text;
+import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.spark.ProgressListener;
 import java.io.PrintWriter;

@@ -11,9 +11,9 @@ import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.training.AsyncRunner;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.TrainingProblem;
-import dev.triptych.sync.Aggregation;
 import dev.triptych.sync.ModelParallelTrainer;
-import dev.triptych.sync.Parallelism;
+import dev.triptych.sync.SyncSettings.Aggregation;
+import dev.triptych.sync.SyncSettings.Parallelism;
 
 /** Rejects models that are too large for the driver, by a lower bound on memory, or to save. */
 final class ModelMemory {

@@ -6,9 +6,9 @@ import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.report.RunsFile.Protocol;
 import dev.triptych.report.RunsFile.Question;
-import dev.triptych.sync.Aggregation;
-import dev.triptych.sync.Parallelism;
 import dev.triptych.sync.SyncSettings;
+import dev.triptych.sync.SyncSettings.Aggregation;
+import dev.triptych.sync.SyncSettings.Parallelism;
 import java.util.ArrayList;
 import java.util.List;
 

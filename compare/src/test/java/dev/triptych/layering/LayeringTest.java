@@ -49,7 +49,6 @@ class LayeringTest {
               "dev.triptych.async.consistency..",
               "dev.triptych.async.worker..",
               "dev.triptych.async.protocol..",
-              "dev.triptych.async.replica..",
               "dev.triptych.async.shard..",
               "dev.triptych.gossip.topology..",
               "dev.triptych.gossip.mixing..",

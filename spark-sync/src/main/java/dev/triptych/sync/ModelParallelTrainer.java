@@ -21,6 +21,8 @@ import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.spark.worker.WorkerGroup;
 import dev.triptych.sync.SliceWorker.Slice;
+import dev.triptych.sync.SyncSettings.Aggregation;
+import dev.triptych.sync.SyncSettings.Parallelism;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.TracePoint;
 import java.io.ByteArrayInputStream;

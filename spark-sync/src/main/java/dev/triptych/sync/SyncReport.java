@@ -9,6 +9,7 @@ import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.ObservedWorkers.Ending;
 import dev.triptych.sync.StepTimeline.Tally;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

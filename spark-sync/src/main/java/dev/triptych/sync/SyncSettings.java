@@ -183,4 +183,28 @@ public record SyncSettings(
       return this == GD_LINE_SEARCH || this == LBFGS;
     }
   }
+
+  /** How the gradients of a step become one. */
+  public enum Aggregation implements OptionName {
+    /** Spark's tasks send their sums to the driver, which has the weights and broadcasts them. */
+    TREE,
+    /**
+     * Tasks that stay add up their gradients among each other; each updates a slice of the weights,
+     * with the optimizer's state of that slice, and all gather the slices.
+     */
+    REDUCE_SCATTER,
+    /**
+     * Tasks that stay add up their gradients among each other; each has all weights and the whole
+     * state of the optimizer.
+     */
+    ALL_REDUCE
+  }
+
+  /** What the workers of a synchronous run divide among themselves. */
+  public enum Parallelism implements OptionName {
+    /** The rows; workers exchange gradients. See {@link SyncTrainer}. */
+    DATA,
+    /** The columns and their weights; workers exchange scores. See {@link ModelParallelTrainer}. */
+    MODEL
+  }
 }

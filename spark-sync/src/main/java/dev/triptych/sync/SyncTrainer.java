@@ -7,6 +7,7 @@ import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.worker.WorkerGroup;
+import dev.triptych.sync.SyncSettings.Aggregation;
 
 /**
  * Bulk-synchronous training on RDDs; {@code SynchronousTraining} is what happens. With {@link

@@ -9,6 +9,7 @@ import dev.triptych.spark.worker.LentCores;
 import dev.triptych.spark.worker.Worker;
 import dev.triptych.sync.StepTimeline.Tally;
 import dev.triptych.sync.StepTimeline.Turn;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;

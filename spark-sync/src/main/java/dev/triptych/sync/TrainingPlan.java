@@ -15,6 +15,7 @@ import dev.triptych.core.plan.LbfgsPlan;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import java.io.Serializable;
 import java.time.Duration;
 import java.util.Arrays;

@@ -24,6 +24,8 @@ import dev.triptych.spark.allreduce.RowSum;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.sync.StepTimeline.Turn;
+import dev.triptych.sync.SyncSettings.Aggregation;
+import dev.triptych.sync.SyncSettings.Parallelism;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -28,6 +28,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.sync.SyncSettings.Algorithm;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.ReferenceOptimum;

@@ -23,6 +23,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.sync.SyncSettings.Algorithm;
 import dev.triptych.testing.Mushrooms;
 import dev.triptych.testing.SparkSessions;

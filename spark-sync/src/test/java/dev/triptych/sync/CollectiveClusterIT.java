@@ -18,6 +18,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SparkSessions;
 import java.io.File;

@@ -21,6 +21,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;

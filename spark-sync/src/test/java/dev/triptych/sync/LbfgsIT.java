@@ -32,6 +32,7 @@ import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.TestMetric;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.testing.DatasetMirror;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.ReferenceOptimum;

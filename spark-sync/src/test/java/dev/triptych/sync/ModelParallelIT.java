@@ -33,6 +33,7 @@ import dev.triptych.spark.data.ColumnPartitions;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.LoadOptions;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.sync.SyncSettings.Algorithm;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;

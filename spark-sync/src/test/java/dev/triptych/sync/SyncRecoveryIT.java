@@ -28,6 +28,7 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;

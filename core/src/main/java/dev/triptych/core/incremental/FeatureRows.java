@@ -1,10 +1,10 @@
 package dev.triptych.core.incremental;
 
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package dev.triptych.core.incremental;
 
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

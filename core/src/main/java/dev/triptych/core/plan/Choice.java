@@ -5,6 +5,7 @@ import java.io.Serializable;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** A planned value with its reason. */
 public record Choice<T>(T value, String reason) implements Serializable {
@@ -17,7 +18,7 @@ public record Choice<T>(T value, String reason) implements Serializable {
   }
 
   /** Formats independently of the locale. */
-  public static String text(String format, Object... arguments) {
+  public static String text(String format, @Nullable Object... arguments) {
     return String.format(Locale.ROOT, format, arguments);
   }
 

@@ -2,8 +2,8 @@ package dev.triptych.core.incremental;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.triptych.async.protocol;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
 import java.nio.ByteBuffer;
 
 /**

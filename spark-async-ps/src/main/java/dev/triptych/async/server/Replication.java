@@ -7,7 +7,7 @@ import dev.triptych.async.protocol.Answer.ReplicaState;
 import dev.triptych.async.protocol.Answer.Role;
 import dev.triptych.async.protocol.Message.ShardId;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.replica.Replica;
+import dev.triptych.async.shard.Replica;
 import dev.triptych.spark.transport.Address;
 import java.time.Duration;
 import java.util.HashSet;

@@ -8,7 +8,7 @@ import dev.triptych.async.protocol.Answer.Role;
 import dev.triptych.async.protocol.Message.ShardId;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardStatus;
-import dev.triptych.async.replica.Replica;
+import dev.triptych.async.shard.Replica;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

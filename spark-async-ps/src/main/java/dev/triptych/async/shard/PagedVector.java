@@ -1,9 +1,9 @@
 package dev.triptych.async.shard;
 
 import dev.triptych.async.protocol.Selection;
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import java.io.IOException;
 import java.nio.DoubleBuffer;
 import java.util.Arrays;

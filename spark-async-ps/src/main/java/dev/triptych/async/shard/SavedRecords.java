@@ -1,10 +1,10 @@
 package dev.triptych.async.shard;
 
 import dev.triptych.async.protocol.Message;
-import dev.triptych.core.message.RecordCodec;
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.RecordCodec;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package dev.triptych.async.shard;
 
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Selection;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Optimizer.Derivatives;
 import dev.triptych.core.optimizer.Optimizer.Slice;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

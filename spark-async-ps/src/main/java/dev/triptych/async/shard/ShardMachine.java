@@ -15,8 +15,8 @@ import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.KeptSnapshots.KeptSnapshot;
 import dev.triptych.async.shard.ServerUpdate.ParkedPull;
 import dev.triptych.async.shard.TrainingRecord.Counter;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import java.io.IOException;
 import java.nio.DoubleBuffer;
 import java.util.BitSet;
@@ -66,7 +66,7 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
    * again.
    *
    * @param settings as those of the machine that was written
-   * @throws dev.triptych.core.state.DamagedStateException if the bytes are no such state
+   * @throws dev.triptych.core.codec.DamagedStateException if the bytes are no such state
    */
   public static <T> ShardMachine<T> read(ShardSettings settings, T nobody, StateReader in)
       throws IOException {

@@ -3,7 +3,7 @@ package dev.triptych.async.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.core.message.RecordCodec.MessagePart;
+import dev.triptych.core.codec.RecordCodec.MessagePart;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

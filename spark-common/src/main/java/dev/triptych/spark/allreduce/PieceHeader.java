@@ -2,7 +2,7 @@ package dev.triptych.spark.allreduce;
 
 import static dev.triptych.core.Arguments.check;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.spark.transport.Values;
 
 /**

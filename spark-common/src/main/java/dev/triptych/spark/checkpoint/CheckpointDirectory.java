@@ -2,7 +2,7 @@ package dev.triptych.spark.checkpoint;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
-import dev.triptych.core.state.DamagedStateException;
+import dev.triptych.core.codec.DamagedStateException;
 import dev.triptych.spark.checkpoint.SharedParts.StagedPart;
 import dev.triptych.spark.files.UrlPasswords;
 import java.io.BufferedInputStream;

@@ -3,7 +3,7 @@ package dev.triptych.spark.checkpoint;
 import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.core.OptionName;
-import dev.triptych.core.state.DamagedStateException;
+import dev.triptych.core.codec.DamagedStateException;
 import dev.triptych.spark.checkpoint.stored.LegacyFingerprint;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.triptych.spark.checkpoint;
 
 import dev.triptych.core.Setting;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.metrics.Validation;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.training.EarlyStopping.Check;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;

@@ -1,6 +1,6 @@
 package dev.triptych.spark.transport;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.spark.transport.RequestHandler.Reply;
 import java.lang.reflect.ParameterizedType;
 import java.nio.ByteBuffer;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
-import dev.triptych.core.state.StateWriter;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.testing.LoggedWarnings;
 import java.io.IOException;
 import java.io.OutputStream;

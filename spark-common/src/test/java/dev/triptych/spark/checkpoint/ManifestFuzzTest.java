@@ -3,7 +3,7 @@ package dev.triptych.spark.checkpoint;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.state.DamagedStateException;
+import dev.triptych.core.codec.DamagedStateException;
 import dev.triptych.testing.FuzzTarget;
 import java.io.IOException;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.triptych.spark.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.transport.RequestHandler.Reply;
 import dev.triptych.testing.FuzzTarget;

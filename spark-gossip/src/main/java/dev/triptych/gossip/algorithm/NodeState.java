@@ -1,11 +1,11 @@
 package dev.triptych.gossip.algorithm;
 
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.OuterStep;
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
 import java.io.IOException;
 import java.io.Serializable;
 import java.util.Arrays;

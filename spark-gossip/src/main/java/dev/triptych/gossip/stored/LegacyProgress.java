@@ -1,7 +1,7 @@
 package dev.triptych.gossip.stored;
 
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.StateReader;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.TracePoint;
 import java.io.IOException;

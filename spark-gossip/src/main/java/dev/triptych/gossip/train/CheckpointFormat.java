@@ -1,9 +1,9 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.optimizer.Optimizer;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.stored.LegacyProgress;

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.pairing.PairMessage;
 

@@ -3,7 +3,7 @@ package dev.triptych.gossip.algorithm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
 import java.nio.ByteBuffer;
 import java.util.List;
 import net.jqwik.api.Example;

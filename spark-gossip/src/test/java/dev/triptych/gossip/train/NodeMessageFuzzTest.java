@@ -2,7 +2,7 @@ package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.message.RecordCodec;
+import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.EpochReply;
 import dev.triptych.gossip.rounds.EpochRequest;

@@ -2,11 +2,11 @@ package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.StateReader;
+import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.optimizer.Momentum;
 import dev.triptych.core.optimizer.Optimizer;
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
-import dev.triptych.core.state.StateWriter;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.testing.FuzzTarget;
 import java.io.ByteArrayInputStream;

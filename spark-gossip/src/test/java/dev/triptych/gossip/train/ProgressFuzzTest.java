@@ -2,7 +2,7 @@ package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.state.DamagedStateException;
+import dev.triptych.core.codec.DamagedStateException;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.testing.FuzzTarget;

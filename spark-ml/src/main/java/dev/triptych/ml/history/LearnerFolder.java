@@ -1,9 +1,9 @@
 package dev.triptych.ml.history;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.codec.StateReader;
 import dev.triptych.core.incremental.FeatureRows;
 import dev.triptych.core.incremental.KeptRows;
-import dev.triptych.core.state.StateReader;
 import dev.triptych.ml.history.Version.LearnedBatch;
 import dev.triptych.spark.files.UrlPasswords;
 import java.io.FileNotFoundException;

@@ -2,9 +2,9 @@ package dev.triptych.ml.stored;
 
 import dev.triptych.async.server.ShardState;
 import dev.triptych.core.Setting;
+import dev.triptych.core.codec.DamagedStateException;
+import dev.triptych.core.codec.StateReader;
 import dev.triptych.core.optimizer.Sgd;
-import dev.triptych.core.state.DamagedStateException;
-import dev.triptych.core.state.StateReader;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Manifest;

@@ -12,7 +12,7 @@ import dev.triptych.core.training.ModelReplica;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.sync.Aggregation;
+import dev.triptych.sync.SyncSettings.Aggregation;
 import org.apache.spark.SparkContext;
 
 /**

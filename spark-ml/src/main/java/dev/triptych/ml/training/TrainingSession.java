@@ -116,9 +116,6 @@ public final class TrainingSession implements AutoCloseable {
    */
   public PlannedRun plan(Request given, ModeRunner method, RunSettings settings) {
     Layout layout = caches.input().summary().layout();
-    if (layout.replicas() == null) {
-      return planFor(given, method, settings);
-    }
     // In a comparison, full passes share the rows of replicas.
     Request request = safeguards(given).request();
     return layout.replicasOf(request) == null

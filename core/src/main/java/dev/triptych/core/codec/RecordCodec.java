@@ -1,4 +1,4 @@
-package dev.triptych.core.message;
+package dev.triptych.core.codec;
 
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;

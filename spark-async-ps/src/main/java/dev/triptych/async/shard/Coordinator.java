@@ -1,4 +1,4 @@
-package dev.triptych.async.replica;
+package dev.triptych.async.shard;
 
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;

@@ -1,4 +1,4 @@
-package dev.triptych.async.replica;
+package dev.triptych.async.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,8 +7,8 @@ import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.Rejected;
 import dev.triptych.async.protocol.Answer.Role;
 import dev.triptych.async.protocol.Request;
-import dev.triptych.async.replica.Coordinator.Command;
-import dev.triptych.async.replica.Coordinator.Timeouts;
+import dev.triptych.async.shard.Coordinator.Command;
+import dev.triptych.async.shard.Coordinator.Timeouts;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package dev.triptych.core.state;
+package dev.triptych.core.codec;
 
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,9 +1,9 @@
-package dev.triptych.core.message;
+package dev.triptych.core.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.triptych.core.message.RecordCodec.MessagePart;
+import dev.triptych.core.codec.RecordCodec.MessagePart;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;

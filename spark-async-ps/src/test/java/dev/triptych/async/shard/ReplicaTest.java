@@ -1,4 +1,4 @@
-package dev.triptych.async.replica;
+package dev.triptych.async.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.triptych.async.replica;
+package dev.triptych.async.shard;
 
 import dev.triptych.async.protocol.Answer.Role;
 import dev.triptych.async.protocol.Request;
