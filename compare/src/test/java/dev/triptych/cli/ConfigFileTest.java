@@ -28,7 +28,7 @@ class ConfigFileTest {
         .isEqualTo(List.of("spark.a=1,2", "spark.b=3"));
     assertThat(compare.findOption("--modes").<Object>getValue())
         .isEqualTo(List.of(Mode.SYNC, Mode.ASYNC));
-    assertThat(compare.findOption("--workers").<Object>getValue()).isEqualTo(2);
+    assertThat(compare.findOption("--workers").<Object>getValue()).isEqualTo("2");
   }
 
   @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import dev.triptych.async.train.Deployment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,8 +72,7 @@ class KubernetesManifestsTest {
             .subcommand();
     int port = parse(container(pod, "server")).matchedOptionValue("--port", 0);
     assertThat(parsed.matchedOptionValue("--servers", "")).isEqualTo("$(POD_IP):" + port);
-    assertThat(parsed.<Deployment>matchedOptionValue("--deployment", null))
-        .isEqualTo(Deployment.STANDALONE);
+    assertThat(parsed.matchedOptionValue("--deployment", "")).isEqualTo("standalone");
     assertThat(parsed.hasMatchedOption("--no-weights")).isFalse();
     assertThat(parsed.matchedOption("--out").stringValues().get(0)).startsWith("s3a://");
   }

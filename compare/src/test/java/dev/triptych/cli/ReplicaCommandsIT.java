@@ -40,7 +40,7 @@ class ReplicaCommandsIT {
   void optionsOfWorkersAreRefusedBesideReplicas() {
     Map.of(
             "train --model-replicas 2 --workers 2", "cannot be combined with --workers",
-            "train --model-replicas 0", "expected 1 to 100000, got 0",
+            "train --model-replicas 0", "expected at least 1, got 0",
             "simulate --model-replicas 2 --sweep workers=1,2", "cannot be combined with --sweep")
         .forEach(
             (command, message) -> {

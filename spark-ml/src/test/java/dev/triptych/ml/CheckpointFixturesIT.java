@@ -31,17 +31,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Stored checkpoints resume to the models that their own runs ended with. */
 @Tag("slow")
 class CheckpointFixturesIT {
-  static final Dataset<Row> DATA =
-      SparkSessions.local()
-          .range(0, 1200, 1, 2)
-          .selectExpr(
-              "array(hash(id, 1) / 2e9, hash(id, 2) / 2e9, hash(id, 3) / 2e9) AS x",
-              "int(id % 20) AS user",
-              "int(id div 20) AS item",
-              "double(abs(hash(id)) % 2 + id % 3) AS rating")
-          .selectExpr("*", "double(x[0] * x[1] + hash(user, item) / 4e9 > 0) AS label")
-          .withColumn(
-              "features", org.apache.spark.ml.functions.array_to_vector(functions.col("x")));
+  /** Not a constant, because other test classes stop the session. */
+  static Dataset<Row> data() {
+    return SparkSessions.local()
+        .range(0, 1200, 1, 2)
+        .selectExpr(
+            "array(hash(id, 1) / 2e9, hash(id, 2) / 2e9, hash(id, 3) / 2e9) AS x",
+            "int(id % 20) AS user",
+            "int(id div 20) AS item",
+            "double(abs(hash(id)) % 2 + id % 3) AS rating")
+        .selectExpr("*", "double(x[0] * x[1] + hash(user, item) / 4e9 > 0) AS label")
+        .withColumn("features", org.apache.spark.ml.functions.array_to_vector(functions.col("x")));
+  }
 
   private static <E extends ModeParams<E>> E resuming(E estimator, String fixture) {
     return estimator
@@ -58,18 +59,18 @@ class CheckpointFixturesIT {
     als.clear(als.batchSize());
 
     assertThat(
-            als.fit(DATA)
-                .transform(DATA.where("user = 1 AND item = 2"))
+            als.fit(data())
+                .transform(data().where("user = 1 AND item = 2"))
                 .first()
                 .<Float>getAs("prediction"))
         .isCloseTo(2.258955f, within(1e-5f));
-    assertThatThrownBy(() -> als.setRegParam(1).fit(DATA)).hasMessageContaining("rating-loss");
+    assertThatThrownBy(() -> als.setRegParam(1).fit(data())).hasMessageContaining("rating-loss");
   }
 
   @Test
   void alternatingLeastSquaresResumesInItsSecondCandidate() {
     ALSModel model =
-        resuming(new ALS(), "alternating-1").setSeed(1).setRank(4).setMaxIter(2).fit(DATA);
+        resuming(new ALS(), "alternating-1").setSeed(1).setRank(4).setMaxIter(2).fit(data());
 
     assertThat(RunSummary.of(model).run().settings()).containsEntry("resumed", "yes");
     assertThat(RunSummary.of(model).run().finalObjective()).isCloseTo(0.3580825, within(1e-5));
@@ -82,7 +83,7 @@ class CheckpointFixturesIT {
             .setSeed(1)
             .setMode("gossip")
             .setEpochs(2)
-            .fit(DATA);
+            .fit(data());
 
     assertThat(RunSummary.of(model).run().settings()).containsEntry("resumed", "yes");
     assertThat(RunSummary.of(model).run().finalObjective())
@@ -95,7 +96,7 @@ class CheckpointFixturesIT {
         resuming(new LogisticRegression(), "keys-1").setSeed(1).setMode("gossip").setEpochs(2);
     logistic.setNumReplicas(3).clear(logistic.numWorkers()).clear(logistic.batchSize());
 
-    assertThat(RunSummary.of(logistic.fit(DATA)).run().finalObjective())
+    assertThat(RunSummary.of(logistic.fit(data())).run().finalObjective())
         .isCloseTo(0.6921476129675623, within(1e-9));
   }
 
@@ -112,12 +113,12 @@ class CheckpointFixturesIT {
             .setMode(mode)
             .setFactorSize(2)
             .setEpochs(mode.equals("async") ? 100 : 4);
-    assertThatThrownBy(() -> machine.fit(DATA))
+    assertThatThrownBy(() -> machine.fit(data()))
         .hasMessageContaining(
             mode.equals("gossip") ? "no checkpoint in" : "from a fit with replicas");
     machine.clear(machine.numWorkers()).clear(machine.batchSize());
 
-    TrainingRun run = RunSummary.of(machine.fit(DATA)).run();
+    TrainingRun run = RunSummary.of(machine.fit(data())).run();
 
     assertThat(run.settings()).containsEntry("resumed", "yes");
     assertThat(run.finalObjective()).isCloseTo(objective, within(tolerance));
@@ -134,9 +135,9 @@ class CheckpointFixturesIT {
             .setEpochs(100)
             .setNumWorkers(2)
             .setBatchSize(200);
-    double[] expected = RunSummary.of(als.fit(DATA)).run().collectedWeights();
+    double[] expected = RunSummary.of(als.fit(data())).run().collectedWeights();
 
-    TrainingRun run = RunSummary.of(resuming(als, "interleaved-1").fit(DATA)).run();
+    TrainingRun run = RunSummary.of(resuming(als, "interleaved-1").fit(data())).run();
 
     assertThat(run.settings()).containsEntry("resumed", "yes").containsEntry("servers", "3");
     assertThat(run.weights()).containsExactly(expected, within(1e-9));
@@ -153,7 +154,7 @@ class CheckpointFixturesIT {
             .setEpochs(100)
             .setRefinement(false);
 
-    TrainingRun run = RunSummary.of(resuming(logistic, "manifest-2").fit(DATA)).run();
+    TrainingRun run = RunSummary.of(resuming(logistic, "manifest-2").fit(data())).run();
 
     assertThat(run.settings()).containsEntry("resumed", "yes");
     assertThat(run.finalObjective()).isCloseTo(0.6920761392340148, within(1e-9));
@@ -164,10 +165,10 @@ class CheckpointFixturesIT {
     ALS als = resuming(new ALS(), "implicit-1").setSeed(1).setMode("gossip").setImplicitPrefs(true);
     als.setAlpha(100).setRank(2).setMaxIter(4).clear(als.batchSize());
 
-    assertThat(als.explain(DATA)).contains("smoothed-adagrad (as in the checkpoint)");
+    assertThat(als.explain(data())).contains("smoothed-adagrad (as in the checkpoint)");
     assertThat(
-            als.fit(DATA)
-                .transform(DATA.where("user = 1 AND item = 2"))
+            als.fit(data())
+                .transform(data().where("user = 1 AND item = 2"))
                 .first()
                 .<Float>getAs("prediction"))
         .isCloseTo(0.9911038f, within(1e-5f));
@@ -176,7 +177,7 @@ class CheckpointFixturesIT {
   @Test
   void aValidatedFitKeepsItsChecksAndItsBestWeights() {
     FMClassificationModel model =
-        resuming(new FMClassifier(), "validation-1").setSeed(1).setFactorSize(2).fit(DATA);
+        resuming(new FMClassifier(), "validation-1").setSeed(1).setFactorSize(2).fit(data());
 
     assertThat(model.intercept()).isCloseTo(0.15759146879929584, within(1e-12));
     assertThat(RunSummary.of(model.summary()).trace().where("validationLoss IS NOT NULL").count())
@@ -200,7 +201,7 @@ class CheckpointFixturesIT {
             .setSeed(1)
             .setMode(mode)
             .setFactorSize(2)
-            .fit(DATA);
+            .fit(data());
 
     List<Double> losses = validationLosses(model.summary());
     assertThat(losses.get(losses.size() - 2)).isCloseTo(lastLoss, within(tolerance));
@@ -216,7 +217,7 @@ class CheckpointFixturesIT {
             .setSeed(1)
             .setSyncAlgorithm("lbfgs")
             .setMaxIter(20)
-            .fit(DATA);
+            .fit(data());
 
     assertThat(validationLosses(model.summary()))
         .last(DOUBLE)
@@ -250,7 +251,7 @@ class CheckpointFixturesIT {
   @Test
   void aStratifiedFitHoldsOutTheSameRowsAgain() {
     FMClassificationModel model =
-        resuming(new FMClassifier(), "stratified-1").setSeed(1).setFactorSize(2).fit(DATA);
+        resuming(new FMClassifier(), "stratified-1").setSeed(1).setFactorSize(2).fit(data());
 
     assertThat(RunSummary.of(model.summary()).run().settings()).containsEntry("resumed", "yes");
     assertThat(model.intercept()).isCloseTo(0.14485469167831982, within(1e-12));
@@ -264,7 +265,7 @@ class CheckpointFixturesIT {
             .setSeed(1)
             .setMode("gossip")
             .setEpochs(4)
-            .fit(DATA);
+            .fit(data());
 
     assertThat(RunSummary.of(model.summary()).run().settings()).containsEntry("resumed", "yes");
     assertThat(RunSummary.of(model.summary()).plan())
@@ -277,9 +278,9 @@ class CheckpointFixturesIT {
     MultilayerPerceptronClassifier network =
         new MultilayerPerceptronClassifier().setSeed(1).setMode("gossip").setEpochs(4);
     network.setNumWorkers(2).setBatchSize(200).setCheckpointDir(folder.toString());
-    network.setCheckpointSeconds(1e-9).setLayers(new int[] {3, 4, 2}).fit(DATA);
+    network.setCheckpointSeconds(1e-9).setLayers(new int[] {3, 4, 2}).fit(data());
     network.setResumeFrom(folder.toString()).setLayers(new int[] {3, 3, 2, 2});
-    assertThatThrownBy(() -> network.fit(DATA))
+    assertThatThrownBy(() -> network.fit(data()))
         .hasMessageContaining("layers [3, 4, 2], this one has [3, 3, 2, 2]");
   }
 }

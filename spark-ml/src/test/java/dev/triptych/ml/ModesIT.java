@@ -96,7 +96,7 @@ class ModesIT {
     assertThatThrownBy(
             () -> new LogisticRegression().setMode("async").setConsistency("ssp").fit(DATA))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("consistency ssp needs the param staleness");
+        .hasMessageContaining("staleness: consistency ssp needs a bound");
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dev.triptych.ml;
 
-import static dev.triptych.ml.CheckpointFixturesIT.DATA;
+import static dev.triptych.ml.CheckpointFixturesIT.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -72,7 +72,7 @@ class SupersededCheckpointsIT {
   void aMachineStartsAtItsStoredObjective(String mode, double epochs, double objective)
       throws IOException {
     FMClassifier machine = machine(mode).setResumeFrom(copyOf("fm-" + mode));
-    TrainingRun run = RunSummary.of(machine.fit(DATA)).run();
+    TrainingRun run = RunSummary.of(machine.fit(data())).run();
     assertThat(run.settings()).containsEntry("resumed", "yes");
     assertThat(run.trace().get(0).epochs()).isCloseTo(epochs, within(1e-3));
     assertThat(run.trace().get(0).objective()).isCloseTo(objective, within(1e-9));
@@ -84,7 +84,7 @@ class SupersededCheckpointsIT {
   void aMatrixFactorizationStartsAtItsStoredObjective() throws IOException {
     ALS als = new ALS().setSeed(1).setMode("gossip").setRank(2).setMaxIter(4);
     als.setNumWorkers(2).setBatchSize(200).setResumeFrom(copyOf("als-gossip"));
-    TrainingRun run = RunSummary.of(als.fit(DATA)).run();
+    TrainingRun run = RunSummary.of(als.fit(data())).run();
     assertThat(run.trace().get(0).epochs()).isCloseTo(3.333, within(1e-3));
     assertThat(run.trace().get(0).objective()).isCloseTo(0.22284897189699646, within(1e-9));
     assertThat(run.finalObjective()).isLessThan(0.22);
@@ -93,7 +93,7 @@ class SupersededCheckpointsIT {
   @Test
   void otherRowsAreRefused() throws IOException {
     FMClassifier machine = machine("gossip").setResumeFrom(copyOf("fm-gossip"));
-    assertThatThrownBy(() -> machine.fit(DATA.withColumn("label", functions.expr("1 - label"))))
+    assertThatThrownBy(() -> machine.fit(data().withColumn("label", functions.expr("1 - label"))))
         .hasMessageContaining("is from a run with data ");
   }
 
@@ -102,10 +102,10 @@ class SupersededCheckpointsIT {
   void theContinuedRunResumesExactlyAndKeepsTheOldFiles(String mode) throws IOException {
     FMClassifier machine = machine(mode).setEpochs(40).setResumeFrom(copyOf("fm-" + mode));
     machine.setCheckpointDir(folder.toString()).setCheckpointSeconds(1e-9);
-    assertThat(machine.explain(DATA))
+    assertThat(machine.explain(data()))
         .containsPattern("Start: +the weights after \\d")
         .contains("none (the earlier epochs trained on all rows)");
-    TrainingRun continued = RunSummary.of(machine.fit(DATA)).run();
+    TrainingRun continued = RunSummary.of(machine.fit(data())).run();
     assertThat(last(continued).epochs()).isCloseTo(40, within(0.4));
     Path fixture = RELEASED.resolve("fm-" + mode);
     for (Path file : files(fixture)) {
@@ -113,8 +113,8 @@ class SupersededCheckpointsIT {
     }
 
     machine.clear(machine.checkpointDir());
-    assertThat(machine.explain(DATA)).containsPattern("Step size.*as in the checkpoint");
-    TrainingRun again = RunSummary.of(machine.fit(DATA)).run();
+    assertThat(machine.explain(data())).containsPattern("Step size.*as in the checkpoint");
+    TrainingRun again = RunSummary.of(machine.fit(data())).run();
     assertThat(last(again).epochs()).isEqualTo(last(continued).epochs());
     assertThat(again.weights()).containsExactly(continued.weights(), within(1e-9));
   }
@@ -128,7 +128,7 @@ class SupersededCheckpointsIT {
     Manifests.rewrite(
         folder, text -> text.replaceAll("setting plan-(validation|transform) .*\n", ""));
 
-    TrainingRun run = RunSummary.of(machine.fit(DATA)).run();
+    TrainingRun run = RunSummary.of(machine.fit(data())).run();
     assertThat(run.trace().get(0).epochs()).isCloseTo(106_000 / 1200.0, within(1e-3));
     // The original run ended at 0.4916, and a new one starts at log 2.
     assertThat(run.trace().get(0).objective()).isCloseTo(0.4916, within(0.002));
