@@ -2,7 +2,7 @@ package dev.triptych.cli;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.triptych.core.training.TrainingRun;
-import dev.triptych.datasets.Dataset;
+import dev.triptych.datasets.Catalogue.Dataset;
 import dev.triptych.datasets.Fetch;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;

@@ -43,9 +43,9 @@ final class ConsoleProgress implements Progress {
 
   /** Loads an experiment's problem and reports the stages of a long load. */
   static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
+    Consumer<String> lines = System.err::println;
     try (LoadProgress unused =
-        new LoadProgress(
-            runner.spark().sparkContext(), LoadProgress.INTERVAL, System.err::println)) {
+        new LoadProgress(runner.spark().sparkContext(), LoadProgress.INTERVAL, lines)) {
       return runner.load(experiment);
     }
   }

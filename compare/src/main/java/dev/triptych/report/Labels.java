@@ -63,6 +63,7 @@ final class Labels {
             run.isModelParallel() ? run.mode() + " model-parallel" : run.mode());
   }
 
+  @SuppressWarnings("ReferenceEquality") // Equal runs still need different numbers.
   private static String distinction(Run run, List<Run> ofMode) {
     if (tellsApart(ofMode, Run::algorithm)) {
       return run.algorithm();

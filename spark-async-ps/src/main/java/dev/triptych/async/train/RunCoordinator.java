@@ -90,7 +90,7 @@ final class RunCoordinator {
         new Coordinator(
             run.servers().stream().map(Address::toString).toList(), replicas, timeouts, now);
     others.forEach(other -> coordinator.join(other.toString(), now));
-    ticks.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    var unused = ticks.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /** One line that says which server was lost for good, or null. */

@@ -77,9 +77,7 @@ class ServerFunctionIT {
     @Override
     public double[] apply(Slice slice, double[] numbers) {
       IntToDoubleFunction sums = slice.vector("squared-sums");
-      return new double[] {
-        IntStream.range(0, slice.length()).mapToDouble(sums::applyAsDouble).sum()
-      };
+      return new double[] {IntStream.range(0, slice.length()).mapToDouble(sums).sum()};
     }
   }
 
@@ -106,6 +104,7 @@ class ServerFunctionIT {
   }
 
   /** Never returns from its recursion. */
+  @SuppressWarnings("InfiniteRecursion")
   public static final class Endless implements ServerFunction {
     @Override
     public double[] apply(Slice slice, double[] numbers) {
