@@ -13,6 +13,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import org.apache.commons.collections4.map.LRUMap;
 import org.apache.commons.lang3.exception.ExceptionUtils;
@@ -36,6 +37,7 @@ public record LentCores(Duration maxWait) implements Cores {
   static final String GANG = "triptych.gang";
 
   private static final long POLL_MILLIS = 100;
+  private static final long SPIN_NANOS = 500_000;
 
   /** How long a lender waits for a task of its gang, which may have to load its rows first. */
   private static final long START_NANOS = 10_000_000_000L;
@@ -69,6 +71,7 @@ public record LentCores(Duration maxWait) implements Cores {
     WORK.addAll(Collections.nCopies(Math.min(numParts - 1, LENDERS.get()), work));
     work.run();
     WORK.removeIf(work::equals);
+    spinUntil(() -> done.getCount() == 0);
     try {
       if (!done.await(maxWait.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new IllegalStateException(
@@ -80,6 +83,14 @@ public record LentCores(Duration maxWait) implements Cores {
     }
     if (failure.get() != null) {
       ExceptionUtils.<RuntimeException>rethrow(failure.get());
+    }
+  }
+
+  /** Waking a parked thread takes longer than most waits between the parts of a step. */
+  private static void spinUntil(BooleanSupplier isOver) {
+    long start = System.nanoTime();
+    while (!isOver.getAsBoolean() && System.nanoTime() - start < SPIN_NANOS) {
+      Thread.yield();
     }
   }
 
@@ -114,6 +125,7 @@ public record LentCores(Duration maxWait) implements Cores {
     try {
       while (!TaskContext.get().isInterrupted()
           && TASKS.getOrDefault(gang, System.nanoTime() - start < START_NANOS ? 1 : 0) > 0) {
+        spinUntil(() -> !WORK.isEmpty());
         Runnable work = WORK.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
         if (work != null) {
           work.run();
