@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
+import dev.triptych.async.client.Shards;
 import dev.triptych.async.plugin.ServerDirectory;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
@@ -118,7 +119,9 @@ public final class RunServers implements AutoCloseable {
                 .toList(),
             here ? null : endpoint.address(),
             order);
-    client = new DriverClient(endpoint, location, maxWait);
+    client =
+        new DriverClient(
+            Shards.nearest(endpoint, location, maxWait), location.partition(), location.order());
   }
 
   /**

@@ -133,12 +133,12 @@ record WorkerTask(
     }
     LOG.trace("worker {}, attempt {}: finished", worker.index(), attempt);
     tally.end();
-    rounds.save(state -> nextStates.put(worker.index(), state));
+    rounds.save(state -> nextStates.handOver(worker.index(), state));
     return tally;
   }
 
   private double @Nullable [][] savedState(Worker worker) {
-    return previousStates == null ? null : previousStates.get(worker.index(), double[][].class);
+    return previousStates == null ? null : previousStates.take(worker.index(), double[][].class);
   }
 
   private static <A> A await(CompletableFuture<A> answer, WorkerTally tally)

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.apache.spark.SparkContext;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.TaskContext;
@@ -91,8 +92,8 @@ public record BlockStore(int rddId, BlockManagerId driver, boolean isOnDriver)
   }
 
   /**
-   * Stores a value for one {@link #take}; the caller must not use it afterward. In local mode, the
-   * object itself stays in Spark's storage memory if it fits.
+   * Stores a value for {@link #take} or {@link #copy}; the caller must not use it afterward. In
+   * local mode, the object itself stays in Spark's storage memory if it fits.
    */
   public void handOver(int index, Object value) {
     BlockManager blocks = SparkEnv.get().blockManager();
@@ -115,12 +116,24 @@ public record BlockStore(int rddId, BlockManagerId driver, boolean isOnDriver)
    */
   public <T> @Nullable T take(int index, Class<T> type) {
     T value = get(index, type);
-    BlockManager blocks = SparkEnv.get().blockManager();
-    RDDBlockId id = new RDDBlockId(rddId, index);
-    if (blocks.getStatus(id).exists(status -> status.storageLevel().deserialized())) {
-      blocks.removeBlock(id, true);
+    if (isInMemory(index)) {
+      SparkEnv.get().blockManager().removeBlock(new RDDBlockId(rddId, index), true);
     }
     return value;
+  }
+
+  /** Returns a value that the caller may modify, as often as it asks, or null if it is lost. */
+  public <T> @Nullable T copy(int index, Class<T> type, UnaryOperator<T> copier) {
+    T value = get(index, type);
+    return value != null && isInMemory(index) ? copier.apply(value) : value;
+  }
+
+  /** Returns true if this process may hold the object itself, and not only its bytes. */
+  private boolean isInMemory(int index) {
+    return SparkEnv.get()
+        .blockManager()
+        .getStatus(new RDDBlockId(rddId, index))
+        .exists(status -> status.storageLevel().deserialized());
   }
 
   /** Sends a block the way Spark sends a replica. Spark's network timeout bounds the wait. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.apache.commons.lang3.SerializationUtils;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -51,6 +52,17 @@ class LocalSharingIT {
 
     assertThat(store.take(0, AtomicInteger.class)).isSameAs(value);
     assertThat(store.take(0, AtomicInteger.class)).isNull();
+    store.remove(spark.sc());
+  }
+
+  @Test
+  void aValueThatWasHandedOverCanBeCopiedForEveryRetry() {
+    BlockStore store = BlockStore.create(spark.sc());
+    UnaryOperator<AtomicInteger> copier = kept -> new AtomicInteger(kept.get());
+    store.handOver(0, new AtomicInteger(1));
+    store.copy(0, AtomicInteger.class, copier).set(2);
+
+    assertThat(store.copy(0, AtomicInteger.class, copier)).hasValue(1);
     store.remove(spark.sc());
   }
 

@@ -38,7 +38,7 @@ final class RunStates implements AutoCloseable {
     /** A state held by an executor. */
     static StateHandle stored(BlockStore store, int index) {
       return (node, optimizer) -> {
-        NodeState state = store.get(index, NodeState.class);
+        NodeState state = store.copy(index, NodeState.class, kept -> kept.copyFor(node, optimizer));
         return state == null ? null : state.withOptimizer(optimizer);
       };
     }

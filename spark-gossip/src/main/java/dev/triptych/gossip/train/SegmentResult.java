@@ -46,7 +46,7 @@ final class SegmentResult implements Serializable {
   void storeStates(BlockStore store, int firstIndex) {
     for (int index = firstIndex; !states.isEmpty(); index++) {
       storedStates.put(states.firstKey(), index);
-      store.put(index, states.pollFirstEntry().getValue());
+      store.handOver(index, states.pollFirstEntry().getValue());
     }
   }
 
