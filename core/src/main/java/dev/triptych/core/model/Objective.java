@@ -263,6 +263,10 @@ public final class Objective implements Serializable {
         model, regularizer, scale, slotScale, start, stride, isSinglePrecision, source);
   }
 
+  public int traceStride() {
+    return traceStride;
+  }
+
   /** Returns the same objective, whose mini-batch gradients may be computed in float32. */
   public Objective withSinglePrecision(boolean isSingle) {
     return new Objective(

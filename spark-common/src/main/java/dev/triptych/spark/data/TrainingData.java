@@ -10,16 +10,22 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.DataSummary.Statistics;
 import dev.triptych.core.plan.Layout;
+import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.TreeReduction;
+import dev.triptych.spark.cluster.WatchedJob;
+import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Shared;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
@@ -27,6 +33,7 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
+import scala.Tuple2;
 
 /**
  * Training rows that are assigned to workers, with what the planner knows about them. Partition i
@@ -37,10 +44,17 @@ public final class TrainingData {
   /** Typical bytes per stored value, for choosing a storage level. */
   private static final int BYTES_PER_VALUE = 8;
 
+  /** The driver evaluates so many values sooner than a Spark job does. */
+  private static final long MAX_TRACED_ON_DRIVER = 1 << 20;
+
   final WorkerBlocks rows;
   private final long[] rowsPerWorker;
   private final DataSummary summary;
   private final @Nullable JavaRDD<ExampleBlock> test;
+  private final Map<Integer, List<Sampled>> tracedByStride = new ConcurrentHashMap<>();
+
+  /** Some rows of a block, each of which stands for {@code scale} of its rows. */
+  public record Sampled(ExampleBlock rows, double scale) {}
 
   private TrainingData(
       WorkerBlocks rows, DataSummary summary, @Nullable JavaRDD<ExampleBlock> test) {
@@ -352,6 +366,34 @@ public final class TrainingData {
         .filter(own -> own.numRows() > 0)
         .map(own -> own.sample(maxRowsPerWorker))
         .collect();
+  }
+
+  /**
+   * Returns the rows from which a trace estimates the objective, or null if it is exact or the
+   * executors evaluate them sooner. The first call is a Spark job.
+   */
+  public @Nullable List<Sampled> tracedRows(Objective loss) {
+    if (loss.traceStride() == 1 || numStored() / loss.traceStride() > MAX_TRACED_ON_DRIVER) {
+      return null;
+    }
+    return tracedByStride.computeIfAbsent(loss.traceStride(), stride -> collectTraced(loss));
+  }
+
+  private List<Sampled> collectTraced(Objective loss) {
+    JavaRDD<Tuple2<ExampleBlock, Integer>> picked =
+        GroupedRdd.mapPartitions(
+            blocksByCore(),
+            (index, blocks) ->
+                IteratorUtils.transformedIterator(
+                    blocks, block -> new Tuple2<>(loss.tracedRows(block), block.numRows())));
+    return WatchedJob.run(
+            JavaSparkContext.fromSparkContext(rows.context()),
+            "rows of the trace",
+            () -> Collect.toList(picked))
+        .stream()
+        .filter(block -> block._2() > 0)
+        .map(block -> new Sampled(block._1(), (double) block._2() / block._1().numRows()))
+        .toList();
   }
 
   /** Collects all rows, as one block for each worker that has any. */

@@ -16,7 +16,9 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.data.TrainingData.Sampled;
 import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Shared;
 import java.io.Serializable;
 import java.util.ArrayList;
@@ -54,9 +56,25 @@ public final class SnapshotEvaluator {
   public static double[] objectives(
       Objective objective, TrainingData data, List<double[]> weights) {
     Objective loss = objective.lossOf(objective.model());
-    double[] sums = sumOverBlocks(data.blocksByCore(), weights, loss::tracedLossSum);
+    List<Sampled> onDriver =
+        loss.model().numParameters() <= ValidationRows.MAX_WEIGHTS_PER_CORE
+            ? data.tracedRows(loss)
+            : null;
+    double[] sums =
+        onDriver == null
+            ? sumOverBlocks(data.blocksByCore(), weights, loss::tracedLossSum)
+            : weights.stream().mapToDouble(w -> lossSum(loss.model(), onDriver, w)).toArray();
     Arrays.setAll(sums, i -> objective.value(sums[i], data.numRows(), weights.get(i)));
     return sums;
+  }
+
+  /** Adds in the order of the blocks, so that the same weights give the same bits. */
+  private static double lossSum(Model model, List<Sampled> blocks, double[] weights) {
+    double[] sums =
+        blocks.parallelStream()
+            .mapToDouble(block -> block.scale() * model.lossSum(block.rows(), weights))
+            .toArray();
+    return Arrays.stream(sums).sum();
   }
 
   /** The metric of each weight vector on the test set; empty if there is none, or no vector. */
@@ -253,8 +271,9 @@ public final class SnapshotEvaluator {
         shared,
         () ->
             total(
-                blocks.mapPartitions(
-                    partition -> {
+                GroupedRdd.mapPartitions(
+                    blocks,
+                    (index, partition) -> {
                       double[][] vectors = shared.value();
                       double[] sums = new double[vectors.length];
                       partition.forEachRemaining(

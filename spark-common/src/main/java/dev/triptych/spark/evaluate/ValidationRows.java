@@ -20,6 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 /** Validation rows in the variables of a run: on the driver, or cached by Spark. */
 public final class ValidationRows {
   private static final long SUMS_BYTES = 1 << 17;
+
+  /** Evaluating a block may copy the weights, so only small ones use all cores of the driver. */
+  static final int MAX_WEIGHTS_PER_CORE = 1 << 19;
 
   private final JavaRDD<ExampleBlock> cached;
   private final ValidationPlan.Size size;
@@ -89,7 +93,15 @@ public final class ValidationRows {
   /** Evaluates weights; a Spark job unless the rows are on the driver. */
   public Validation evaluate(Model model, double[] weights) {
     if (local != null) {
-      return sum(model, local, (sums, block) -> add(sums, model, block, weights));
+      Metric kind = ModelFamily.metricOf(model);
+      Term term = (sums, block) -> add(sums, model, block, weights);
+      // Merged in the order of the blocks, so that the same weights give the same bits.
+      return onCores(local, weights)
+          .map(block -> sum(kind, term, List.of(block).iterator()))
+          .toList()
+          .stream()
+          .reduce(new ValidationSums(kind), ValidationSums::merge)
+          .result();
     }
     Broadcast<double[]> shared = Broadcasts.of(cached.context(), weights);
     return Broadcasts.destroyAfter(
@@ -136,6 +148,10 @@ public final class ValidationRows {
   /** Sums the labels of any rows; a Spark job. */
   public static LabelSums labels(JavaRDD<ExampleBlock> blocks, LabelKind kind) {
     return blocks.aggregate(new LabelSums(kind), LabelSums::add, LabelSums::merge);
+  }
+
+  private static Stream<ExampleBlock> onCores(List<ExampleBlock> blocks, double[] weights) {
+    return weights.length <= MAX_WEIGHTS_PER_CORE ? blocks.parallelStream() : blocks.stream();
   }
 
   private static void add(ValidationSums sums, Model model, ExampleBlock rows, double[] weights) {
