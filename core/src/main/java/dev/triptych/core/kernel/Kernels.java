@@ -14,6 +14,9 @@ public final class Kernels {
           && Fma.IS_FAST_ON_VECTORS
           && BLOCK % VectorKernels.LANES == 0;
 
+  /** The JIT compiler emulates the Vector API until a method has been called some hundred times. */
+  private static final int CHUNK = 512;
+
   /** Beyond this, the logistic function is within 5e-18 of 0 or 1. */
   private static final double SATURATED = 40;
 
@@ -29,7 +32,11 @@ public final class Kernels {
 
   /** y[yAt + i] += a · x[xAt + i] for i below the length. */
   public static void axpy(double a, double[] x, int xAt, double[] y, int yAt, int length) {
-    for (int i = HAS_VECTORS ? VectorKernels.axpy(a, x, xAt, y, yAt, length) : 0; i < length; i++) {
+    int i = 0;
+    for (int end = vectorized(length); i < end; ) {
+      i += VectorKernels.axpy(a, x, xAt + i, y, yAt + i, Math.min(CHUNK, end - i));
+    }
+    for (; i < length; i++) {
       y[yAt + i] += a * x[xAt + i];
     }
   }
@@ -179,10 +186,8 @@ public final class Kernels {
 
   /** Returns false if a value is NaN or larger in magnitude than the bound. */
   public static boolean isBounded(double[] values, double bound) {
-    for (int i = HAS_VECTORS ? VectorKernels.numBounded(values, bound) : 0;
-        i < values.length;
-        i++) {
-      if (!(Math.abs(values[i]) <= bound)) {
+    for (double value : values) {
+      if (!(Math.abs(value) <= bound)) {
         return false;
       }
     }

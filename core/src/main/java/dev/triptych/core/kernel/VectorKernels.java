@@ -156,15 +156,6 @@ final class VectorKernels {
     t3.intoArray(into, to + 3 * width + k);
   }
 
-  static int numBounded(double[] values, double bound) {
-    int i = 0;
-    while (i <= values.length - LANES
-        && fromArray(S, values, i).abs().compare(VectorOperators.LE, bound).allTrue()) {
-      i += LANES;
-    }
-    return i;
-  }
-
   /**
    * Updates the weights from {@code at} on with the gradient's values from {@code from} on. Two
    * vectors per iteration make this too long for the JIT compiler to inline. In a large caller it
