@@ -248,7 +248,8 @@ class SyncRecoveryIT {
   private static SyncSettings replicas() {
     Steps local = new Steps(5, StepSize.constant(0.1), new AveragedAdaGrad(16));
     Steps rounds =
-        new LocalSteps(local, 4, 1, 1.5, false, MergeRule.MEAN, ModelFamily.REPLICAS).outer(1);
+        new LocalSteps(local, 4, 1, 1.5, false, false, 0, MergeRule.MEAN, ModelFamily.REPLICAS)
+            .outer(1);
     return new SyncSettings(run(WORKERS, EPOCHS, rounds), SyncSettings.Algorithm.SGD)
         .with(Aggregation.ALL_REDUCE);
   }

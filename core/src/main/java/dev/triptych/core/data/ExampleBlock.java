@@ -372,6 +372,17 @@ public final class ExampleBlock implements Serializable {
     rows().copyRow(row, columns, values, 0);
   }
 
+  /** Copies the entries of the rows {@code rows[from..to)}, one after the other, as float32. */
+  public void copyRows(int[] rows, int from, int to, int[] columns, float[] values) {
+    RowStorage storage = rows();
+    for (int i = from, at = 0; i < to; i++) {
+      int length = storage.length(rows[i]);
+      storage.copyRow(rows[i], columns, null, at);
+      storage.values.copyTo(storage.start(rows[i]), values, at, length);
+      at += length;
+    }
+  }
+
   /** Visits all stored values, in the order in which the block holds them. */
   public void forEachEntry(EntryVisitor visitor) {
     if (byColumn != null) {

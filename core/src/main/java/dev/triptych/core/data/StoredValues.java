@@ -154,6 +154,16 @@ final class StoredValues implements Serializable {
     }
   }
 
+  void copyTo(int from, float[] target, int at, int length) {
+    if (table == null) {
+      Arrays.fill(target, at, at + length, 1);
+      return;
+    }
+    for (int k = 0; k < length; k++) {
+      target[at + k] = (float) get(from + k);
+    }
+  }
+
   /** target[k] += factor · get(from + k). */
   void addScaled(int from, int length, double factor, double[] target) {
     if (table == null || codes == null) {

@@ -46,7 +46,12 @@ public record AveragedAdaGrad(double warmUp) implements Averaging {
     apply(slice, gradient, stepSize, update, 0, 1);
   }
 
-  /** The same with {@code damping} added to ε, and G ← memory · G + g². */
+  /** Returns the step size of an update, which counts from 1. */
+  public double warmedUp(double stepSize, long update) {
+    return stepSize * Math.min(1, update / warmUp);
+  }
+
+  /** An update with {@code damping} added to ε, and G ← memory · G + g². */
   void apply(
       Slice slice,
       Derivatives gradient,
@@ -59,7 +64,7 @@ public record AveragedAdaGrad(double warmUp) implements Averaging {
             slice.weights(),
             slice.first(),
             slice.second(),
-            stepSize * Math.min(1, update / warmUp),
+            warmedUp(stepSize, update),
             // Damping follows the scale of the gradients, which can lie far below ε.
             (damping > 0 ? Math.min(EPSILON, damping) : EPSILON) + damping,
             memory,

@@ -155,6 +155,14 @@ public class FlexibleSteps {
     return 1;
   }
 
+  /**
+   * Returns true if the family's replica honors {@link
+   * dev.triptych.core.training.LocalSteps#fusedSteps}.
+   */
+  protected boolean canFuseSteps() {
+    return false;
+  }
+
   /** Returns true to train with {@link dev.triptych.core.model.Model#addRoundedGradient}. */
   protected boolean roundsGradients(DataSummary data, int batchSize) {
     return false;

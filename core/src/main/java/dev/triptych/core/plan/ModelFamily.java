@@ -12,6 +12,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.ModelReplica;
@@ -123,7 +124,7 @@ public interface ModelFamily {
   /** Creates a replica of the objective, whose own mini-batches these are. */
   default LocalTrainer replica(
       Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
-    return new ModelReplica(objective, local, cores, null);
+    return ModelReplica.ofGradients(objective, local, cores, null);
   }
 
   /** Returns false if a {@link #replica} needs no squared gradients. */
@@ -149,9 +150,14 @@ public interface ModelFamily {
     return null;
   }
 
-  /** Returns false if the weights can rest near their start for a few epochs. */
-  default boolean improvesAtOnce() {
-    return has(Trait.CONVEX);
+  /**
+   * Returns the epochs of mini-batches without a lower validation loss that end a run. Weights can
+   * rest near their start for a number of steps, which on small data takes many epochs.
+   */
+  default double patience(boolean isLongPass) {
+    return isLongPass || has(Trait.CONVEX)
+        ? EarlyStopping.USUAL_PATIENCE
+        : EarlyStopping.PLATEAU_PATIENCE;
   }
 
   /** Returns true if a sample of the rows is enough for the trace of an unvalidated run. */

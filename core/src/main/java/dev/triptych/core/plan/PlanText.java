@@ -141,7 +141,8 @@ final class PlanText {
     }
     double patience = plan.validation() == null ? Double.NaN : plan.validation().patience();
     if (Double.isFinite(patience)) {
-      run += ", or until " + number(patience) + " epochs bring no lower validation loss";
+      String wait = patience == 1 ? "1 epoch brings" : number(patience) + " epochs bring";
+      run += ", or until " + wait + " no lower validation loss";
       if (!isConvex() && patience < EarlyStopping.PLATEAU_PATIENCE) {
         run += ", " + number(EarlyStopping.PLATEAU_PATIENCE) + " while a constant is as good";
       }

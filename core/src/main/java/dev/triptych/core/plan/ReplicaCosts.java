@@ -1,5 +1,7 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.data.ExampleBlock;
+import dev.triptych.core.kernel.FactorTable;
 import dev.triptych.core.training.ModelReplica;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -134,6 +136,12 @@ public record ReplicaCosts(
   int gradientsInHeap(int numReplicas) {
     double bytes = HEAP_SHARE * (double) resources.executorHeapBytes() / perExecutor(numReplicas);
     return (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - numVectors(numReplicas));
+  }
+
+  /** Returns true if a replica has room for the copies of fused steps, each in one array. */
+  boolean holdsCopies(int numReplicas, int cores) {
+    return ModelReplica.numVectorsOfCopies(cores, width) <= gradientsInHeap(numReplicas)
+        && (long) numFeatures * FactorTable.stride(width) <= ExampleBlock.MAX_ENTRIES;
   }
 
   /** Returns the copies of the weights besides the gradients: state, messages and one snapshot. */

@@ -5,6 +5,7 @@ import static dev.triptych.core.plan.StepPlan.pick;
 
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.optimizer.Optimizer;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param gain multiplies the local step size
  * @param serverGain multiplies the mean change that a server applies
  * @param sentShare of the weights in one message
+ * @param fusedSteps see {@link LocalSteps}
  */
 public record ReplicaPlan(
     Replicas replicas,
@@ -34,6 +36,7 @@ public record ReplicaPlan(
     double serverGain,
     boolean isSparse,
     double sentShare,
+    int fusedSteps,
     Choice<MergeRule> merge,
     long numRows)
     implements StepPlan {
@@ -46,6 +49,12 @@ public record ReplicaPlan(
   public static final String TOPOLOGY = "one-peer-exponential";
 
   private static final double MIN_BATCH = 4;
+
+  /** In each epoch. With fewer averages, the copies of fused steps drift apart. */
+  private static final double AVERAGES_PER_CORE = 4;
+
+  /** Fused steps on this many values save the time that copying and averaging a feature takes. */
+  private static final double VALUES_PER_COPIED_FEATURE = 8;
 
   static ReplicaPlan of(
       Replicas replicas,
@@ -107,19 +116,27 @@ public record ReplicaPlan(
     double rowsPerMessage =
         (double) batch.value() * numSteps.value() * (family.isSync() ? count : 1);
     double rowsPerStep = rules.smoothingDivisor(gain, count) * batch.value();
-    return new ReplicaPlan(
-        replicas,
+    Choice<Optimizer> optimizer =
         pick(
             null,
             savedSteps.optimizer(),
-            () -> rules.optimizer(work, stepSize.value(), rowsPerStep, 1)),
+            () -> rules.optimizer(work, stepSize.value(), rowsPerStep, 1));
+    boolean canFuse =
+        rules.canFuseSteps()
+            && isSparse
+            && !work.objective().hasPenalty()
+            && optimizer.value() instanceof SmoothedAdaGrad;
+    return new ReplicaPlan(
+        replicas,
+        optimizer,
         batch,
         stepSize,
         numSteps,
         gain,
         family.usesServers() && !merge.value().hasVelocity() ? rules.serverGain(count) : 1,
         isSparse,
-        sendsAll ? 1 : touchedShare(work, rowsPerMessage),
+        sendsAll ? 1 : sentShare(touchedShare(work, rowsPerMessage), replicas.costs()),
+        canFuse ? fusedSteps(replicas, data, batch.value(), numSteps.value()) : 0,
         merge,
         data.numRows());
   }
@@ -135,6 +152,29 @@ public record ReplicaPlan(
     return new Choice<>(
         rule,
         rule.hasVelocity() ? "averaging shortens each change" : "so few replicas need no momentum");
+  }
+
+  /**
+   * Returns the mini-batches between two averages of the cores' copies, or 0 if copies do not pay.
+   */
+  private static int fusedSteps(Replicas replicas, DataSummary data, int batchSize, int numSteps) {
+    int count = replicas.count().value();
+    int cores = replicas.cores().value();
+    double stepsPerEpoch = (double) data.numRows() / count / batchSize;
+    double perRound =
+        cores == 1 ? 1 : Math.ceil(AVERAGES_PER_CORE * cores * numSteps / stepsPerEpoch - 0.1);
+    int interval = (int) Math.ceil(numSteps / Math.max(1, perRound));
+    double values = data.valuesPerRow() * batchSize * interval / cores;
+    return perRound <= numSteps
+            && values >= VALUES_PER_COPIED_FEATURE * data.numFeatures()
+            && replicas.costs().holdsCopies(count, cores)
+        ? interval
+        : 0;
+  }
+
+  /** Within a process, finding most of the weights takes longer than copying all of them. */
+  private static double sentShare(double touched, ReplicaCosts costs) {
+    return costs.resources().isLocal() && touched > 0.5 ? 1 : touched;
   }
 
   private static double touchedShare(Workload work, double numRows) {
@@ -179,6 +219,8 @@ public record ReplicaPlan(
             replicas.cores().value(),
             gain,
             isSparse,
+            sentShare < 1,
+            fusedSteps,
             merge.value(),
             ModelFamily.REPLICAS)
         .outer(replicas.costs().family().usesServers() ? serverGain / count() : 1);
@@ -209,9 +251,21 @@ public record ReplicaPlan(
 
   @Override
   public List<Decision> layoutLines() {
-    return List.of(
-        replicas.count().line("Replicas", text("%d", count())),
-        replicas.cores().line("Cores", text("%d per replica", replicas.cores().value())));
+    int cores = replicas.cores().value();
+    List<Decision> lines =
+        List.of(
+            replicas.count().line("Replicas", text("%d", count())),
+            replicas.cores().line("Cores", text("%d per replica", cores)),
+            new Decision(
+                "Updates",
+                "after every row, in float32"
+                    + (cores == 1
+                        ? ""
+                        : text(
+                            "; the cores average their copies every %,d %s",
+                            fusedSteps, fusedSteps == 1 ? "step" : "steps")),
+                "the model is small beside its rows"));
+    return fusedSteps > 0 ? lines : lines.subList(0, 2);
   }
 
   /** Returns the payload that all processes together send in an epoch of training. */

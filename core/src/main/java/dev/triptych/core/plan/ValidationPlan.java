@@ -1,5 +1,7 @@
 package dev.triptych.core.plan;
 
+import dev.triptych.core.training.EarlyStopping;
+
 /**
  * How a run is validated; see {@link dev.triptych.core.training.EarlyStopping}.
  *
@@ -44,11 +46,11 @@ public record ValidationPlan(
   }
 
   static ValidationPlan of(Request request, Workload work, Size size) {
-    // Factors can rest near their start for a few epochs, and small data has few steps in each.
     long pass = work.data().numStored() * work.objective().model().parametersPerFeature();
-    boolean isImpatient =
+    double patience =
         request.method().family().drawsMiniBatches()
-            && (work.family().improvesAtOnce() || CostModel.isLongPass(pass));
+            ? work.family().patience(CostModel.isLongPass(pass))
+            : LBFGS_PATIENCE;
 
     boolean hasOtherEnd =
         !request.generalization().isFlexible()
@@ -57,8 +59,10 @@ public record ValidationPlan(
     return new ValidationPlan(
         size.numRows,
         size.fitsDriver(),
-        hasOtherEnd ? Double.POSITIVE_INFINITY : isImpatient ? 3 : LBFGS_PATIENCE,
-        isImpatient && !work.isConvex() ? stride(request, work.data().numRows()) : 1);
+        hasOtherEnd ? Double.POSITIVE_INFINITY : patience,
+        patience <= EarlyStopping.USUAL_PATIENCE && !work.isConvex()
+            ? stride(request, work.data().numRows())
+            : 1);
   }
 
   /**

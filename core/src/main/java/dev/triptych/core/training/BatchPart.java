@@ -93,7 +93,7 @@ public final class BatchPart {
     return parts;
   }
 
-  int numRows() {
+  public int numRows() {
     return pieces.stream().mapToInt(piece -> piece.to - piece.from).sum();
   }
 

@@ -6,7 +6,7 @@ import dev.triptych.core.data.SparseBatcher.SparseBatch;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.training.ModelReplica.PartGradient;
+import dev.triptych.core.training.GradientStep.PartGradient;
 import java.util.Arrays;
 
 /** A part's gradient for the features that its rows store, so its size is that of the rows. */

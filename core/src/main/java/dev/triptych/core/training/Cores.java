@@ -1,5 +1,6 @@
 package dev.triptych.core.training;
 
+import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
@@ -11,4 +12,27 @@ public interface Cores {
 
   /** Runs parts 0 to {@code numParts - 1}, and returns when all have ended. */
   void run(int numParts, IntConsumer part);
+
+  /** Runs independent jobs, of which there may be none. */
+  default void runAll(List<Runnable> jobs) {
+    if (!jobs.isEmpty()) {
+      run(jobs.size(), k -> jobs.get(k).run());
+    }
+  }
+
+  /** Runs an action on even parts of the range from 0 to the length. */
+  default void runRanges(int numParts, int length, Range action) {
+    run(
+        numParts,
+        part ->
+            action.accept(
+                (int) ((long) length * part / numParts),
+                (int) ((long) length * (part + 1) / numParts)));
+  }
+
+  /** An action on the positions from..to. */
+  @FunctionalInterface
+  interface Range {
+    void accept(int from, int to);
+  }
 }

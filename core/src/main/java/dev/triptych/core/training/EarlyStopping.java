@@ -17,6 +17,9 @@ public final class EarlyStopping {
   /** Factors can rest near their start for several epochs before they grow. */
   public static final double PLATEAU_PATIENCE = 10;
 
+  /** In epochs of mini-batches. */
+  public static final double USUAL_PATIENCE = 3;
+
   /** One validation during a run. */
   public record Check(Progress at, Validation result) {}
 
@@ -43,22 +46,33 @@ public final class EarlyStopping {
 
   /**
    * Returns true if the last improvement is {@code patience} epochs old, or in a long run a third
-   * of the epochs before it.
+   * of the epochs before it. Less than {@link #USUAL_PATIENCE} does not apply to the first epochs
+   * or to a falling loss: linear terms can overfit before factors begin to grow.
    *
    * @param minLoss gains refer to at least this loss, because that of separable classes falls
    *     forever
    */
   public static boolean isOver(List<Check> checks, double patience, double minLoss) {
     double reference = Double.MAX_VALUE;
+    double previous = Double.MAX_VALUE;
     double improved = 0;
     double epochs = 0;
+    boolean mayRecover = true;
     for (Check check : checks) {
       epochs = check.at.epochs();
-      if (check.result.loss() < reference - MIN_GAIN * Math.max(minLoss, Math.abs(reference))) {
-        reference = check.result.loss();
+      double loss = check.result.loss();
+      if (isGain(reference, loss, minLoss)) {
+        reference = loss;
         improved = epochs;
       }
+      mayRecover = isGain(previous, loss, minLoss) || epochs + SLACK < 1 + USUAL_PATIENCE;
+      previous = loss;
     }
-    return epochs - improved + SLACK >= Math.max(patience, improved / 3);
+    double least = mayRecover ? USUAL_PATIENCE : 0;
+    return epochs - improved + SLACK >= Math.max(Math.max(patience, least), improved / 3);
+  }
+
+  private static boolean isGain(double before, double after, double minLoss) {
+    return after < before - MIN_GAIN * Math.max(minLoss, Math.abs(before));
   }
 }

@@ -2,7 +2,7 @@ package dev.triptych.core.training;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.training.ModelReplica.PartGradient;
+import dev.triptych.core.training.GradientStep.PartGradient;
 
 /** A part's gradient in a vector of all parameters, which is zero between steps. */
 final class FullGradient implements PartGradient {

@@ -18,6 +18,9 @@ import java.util.TreeMap;
  * @param cores into how many parts a mini-batch is split
  * @param gain multiplies the step size, to make up for averaging over the replicas
  * @param isSparse whether it pays to track the features that a mini-batch touches
+ * @param sendsKeys whether it pays to exchange only the weights that a round touches
+ * @param fusedSteps 0 for one update per mini-batch. Otherwise each core updates its own copy after
+ *     every row, and the copies are averaged after so many mini-batches
  */
 public record LocalSteps(
     Steps steps,
@@ -25,6 +28,8 @@ public record LocalSteps(
     int cores,
     double gain,
     boolean isSparse,
+    boolean sendsKeys,
+    int fusedSteps,
     MergeRule merge,
     LocalTrainer.Factory trainers)
     implements LocalWork {
@@ -63,6 +68,16 @@ public record LocalSteps(
     return trainers.create(objective, this, batches, lent);
   }
 
+  /** Returns the step size with its gain. */
+  public double stepSize() {
+    return gain * steps.stepSize().initial();
+  }
+
+  /** Returns false if a step changes only the weights of the features that its rows store. */
+  boolean changesAll(Objective objective) {
+    return !isSparse || objective.hasPenalty();
+  }
+
   @Override
   public Steps inner(Steps outer) {
     return steps;
@@ -80,7 +95,9 @@ public record LocalSteps(
 
   @Override
   public int numVectors(int weightsPerFeature) {
-    return ModelReplica.numFullGradients(cores, isSparse, weightsPerFeature);
+    return fusedSteps > 0
+        ? ModelReplica.numVectorsOfCopies(cores, weightsPerFeature)
+        : ModelReplica.numFullGradients(cores, isSparse, weightsPerFeature);
   }
 
   @Override

@@ -77,6 +77,14 @@ class ApprovedPlansTest {
                               s.model =
                                   new FactorizationMachine(new LogisticLoss(), 156_000, 8, 0.01)));
               all.put(
+                  "fused-fm-" + mode,
+                  new Scenario(family, 20_000_000, 20_000, 16, Scenario.Values.ONE_HOT)
+                      .on(Scenario.TEST_HOSTS)
+                      .with(
+                          s ->
+                              s.model =
+                                  new FactorizationMachine(new LogisticLoss(), 20_000, 8, 0.01)));
+              all.put(
                   "replicas-large-mlp-" + mode,
                   new Scenario(family, 10_000_000, 784, 784, Scenario.Values.GAUSSIAN)
                       .on(Scenario.LARGE_CLUSTER)

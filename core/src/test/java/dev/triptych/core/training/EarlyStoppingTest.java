@@ -51,6 +51,18 @@ class EarlyStoppingTest {
   }
 
   @Test
+  void oneWorseEpochEndsAnImpatientRun() {
+    assertThat(EarlyStopping.isOver(everyEpoch(0.509, 0.486, 0.483, 0.484), 1, 0)).isTrue();
+  }
+
+  @Test
+  void anImpatientRunWaitsForFactorsThatGrowLate() {
+    assertThat(EarlyStopping.isOver(everyEpoch(0.482, 0.485), 1, 0)).isFalse();
+    assertThat(EarlyStopping.isOver(everyEpoch(0.482, 0.485, 0.486), 1, 0)).isFalse();
+    assertThat(EarlyStopping.isOver(everyEpoch(0.49, 0.482, 0.486, 0.484), 1, 0)).isFalse();
+  }
+
+  @Test
   void smallGainsCountOnlyWhenTheyAddUp() {
     assertThat(EarlyStopping.isOver(everyEpoch(1, 0.9999, 0.9998, 0.9997), 3, 0)).isTrue();
     assertThat(EarlyStopping.isOver(everyEpoch(1, 0.9996, 0.9992, 0.9988), 3, 0)).isFalse();

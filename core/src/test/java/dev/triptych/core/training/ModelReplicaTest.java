@@ -137,7 +137,8 @@ class ModelReplicaTest {
     }
     Arrays.setAll(expected, j -> start[j] - expected[j]);
     LocalSteps local =
-        new LocalSteps(STEPS, 5, cores, 2, isSparse, MergeRule.MEAN, ModelFamily.REPLICAS);
+        new LocalSteps(
+            STEPS, 5, cores, 2, isSparse, isSparse, 0, MergeRule.MEAN, ModelFamily.REPLICAS);
 
     assertThat(change(objective, local, Cores.ONE))
         .containsExactly(expected, within(tolerance))
@@ -146,7 +147,8 @@ class ModelReplicaTest {
 
   @Test
   void aRoundChangesExactlyTheParametersThatItAnnounces() {
-    LocalSteps local = new LocalSteps(STEPS, 5, 2, 1, true, MergeRule.MEAN, ModelFamily.REPLICAS);
+    LocalSteps local =
+        new LocalSteps(STEPS, 5, 2, 1, true, true, 0, MergeRule.MEAN, ModelFamily.REPLICAS);
     double[] change = change(objective(0, false), local, Cores.ONE);
 
     assertThat(announced(objective(0, false), local))

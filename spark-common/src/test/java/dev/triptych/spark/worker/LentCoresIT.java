@@ -59,6 +59,8 @@ class LentCoresIT {
                 4,
                 1,
                 false,
+                false,
+                0,
                 MergeRule.MEAN,
                 ModelFamily.REPLICAS)
             .outer(1);

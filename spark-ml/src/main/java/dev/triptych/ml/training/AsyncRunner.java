@@ -112,8 +112,10 @@ public final class AsyncRunner extends ModeRunner {
   }
 
   @Override
-  ModeRunner forReplicas() {
-    return of(settings.with(Keys.WIRE, ValueFormat.INT8), backend);
+  ModeRunner forReplicas(boolean isOneProcess) {
+    boolean needsNoWire =
+        isOneProcess && !settings.isSet(Keys.WIRE) && !settings.isSet(Keys.SERVERS);
+    return needsNoWire ? this : of(settings.with(Keys.WIRE, ValueFormat.INT8), backend);
   }
 
   @Override

@@ -88,7 +88,7 @@ public final class GossipRunner extends ModeRunner {
   }
 
   @Override
-  ModeRunner forReplicas() {
+  ModeRunner forReplicas(boolean isOneProcess) {
     return of(ofReplicas(settings), backend);
   }
 

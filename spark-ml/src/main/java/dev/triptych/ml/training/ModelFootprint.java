@@ -8,7 +8,6 @@ import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.ReplicaPlan;
 import dev.triptych.core.plan.Replicas;
-import dev.triptych.core.training.ModelReplica;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.data.HeapLimit;
 import dev.triptych.spark.data.TrainingData;
@@ -44,9 +43,7 @@ public record ModelFootprint(int onDriver, int perTask, int perWorker) {
     } else if (plan.steps() instanceof ReplicaPlan local) {
       // The gradients, the weights, the sums of squares and the change, over all shares.
       Replicas replicas = local.replicas();
-      int gradients =
-          ModelReplica.numFullGradients(
-              replicas.cores().value(), local.isSparse(), replicas.costs().width());
+      int gradients = local.outer().local().numVectors(replicas.costs().width());
       return new ModelFootprint(
           STEP_VECTORS, 0, (gradients + 3) * replicas.count().value() / replicas.workers().value());
     } else if (plan.steps().sparseMessages() != null) {

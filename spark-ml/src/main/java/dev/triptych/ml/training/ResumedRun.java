@@ -29,7 +29,7 @@ public final class ResumedRun {
       return own;
     }
     Map<String, String> ofReplicas =
-        CheckpointDirectory.newestFingerprint(mode.forReplicas().folder(directory), conf);
+        CheckpointDirectory.newestFingerprint(mode.forReplicas(false).folder(directory), conf);
     // A run may have saved only its refinement, whose held-out rows depend on the layout too.
     String refinement = SavedPlan.refinementFolder(directory);
     return isOfReplicas(ofReplicas) && !settings.isSet(Keys.GOSSIP_ALGORITHM)

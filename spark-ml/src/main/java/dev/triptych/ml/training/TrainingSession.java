@@ -15,6 +15,7 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.core.plan.Preparation;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.RowKind;
@@ -118,9 +119,13 @@ public final class TrainingSession implements AutoCloseable {
     Layout layout = caches.input().summary().layout();
     // In a comparison, full passes share the rows of replicas.
     Request request = safeguards(given).request();
-    return layout.replicasOf(request) == null
+    Replicas own = layout.replicasOf(request);
+    return own == null
         ? planFor(given, method, settings.withWorkers(layout.workers().value()))
-        : planFor(given, method.forReplicas(), settings.withWorkers(layout.numTrainers()));
+        : planFor(
+            given,
+            method.forReplicas(own.costs().resources().isLocal()),
+            settings.withWorkers(layout.numTrainers()));
   }
 
   private PlannedRun planFor(Request given, ModeRunner method, RunSettings settings) {

@@ -2,6 +2,7 @@ package dev.triptych.core.family.fm;
 
 import static dev.triptych.core.plan.Choice.text;
 
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
@@ -9,6 +10,7 @@ import dev.triptych.core.metrics.LabelSums;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.WeightDecay;
+import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.DataSummary;
@@ -18,7 +20,11 @@ import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.Workload;
+import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.LocalSteps;
+import dev.triptych.core.training.LocalTrainer;
+import dev.triptych.core.training.ModelReplica;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
@@ -93,6 +99,22 @@ record MachineFamily(FactorizationMachine model) implements ModelFamily {
   }
 
   @Override
+  public LocalTrainer replica(
+      Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
+    if (local.fusedSteps() == 0) {
+      return ModelFamily.super.replica(objective, local, batches, cores);
+    }
+    SmoothedAdaGrad rule = (SmoothedAdaGrad) local.steps().optimizer();
+    return new ModelReplica(objective, local, cores, new FusedStep(model, rule, local, cores));
+  }
+
+  /** Once the factors overfit, they only get worse. */
+  @Override
+  public double patience(boolean isLongPass) {
+    return isLongPass ? 1 : ModelFamily.super.patience(false);
+  }
+
+  @Override
   public int numFactors() {
     return model.numFactors();
   }
@@ -128,6 +150,11 @@ record MachineFamily(FactorizationMachine model) implements ModelFamily {
           * Math.sqrt(data.meanSquaredNorm() / data.valuesPerRow())
           * stepSize
           / stepSize(work).value();
+    }
+
+    @Override
+    protected boolean canFuseSteps() {
+      return true;
     }
 
     private static double labelScale(Workload work) {

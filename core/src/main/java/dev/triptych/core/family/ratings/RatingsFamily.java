@@ -26,6 +26,7 @@ import dev.triptych.core.plan.RowKind;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Decision;
+import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.LocalTrainer;
 import dev.triptych.core.training.ModelReplica;
@@ -77,8 +78,11 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
 
   /** Factors that learn the mean rating start at full length. */
   @Override
-  public boolean improvesAtOnce() {
-    return model.loss().learnsMean();
+  public double patience(boolean isLongPass) {
+    if (!model.loss().learnsMean()) {
+      return ModelFamily.super.patience(isLongPass);
+    }
+    return isLongPass ? 1 : EarlyStopping.USUAL_PATIENCE;
   }
 
   /** A comparison ranks by the objective. */
@@ -168,7 +172,7 @@ record RatingsFamily(ItemFactors model) implements ModelFamily {
   @Override
   public LocalTrainer replica(
       Objective objective, LocalSteps local, BatchStream batches, Cores cores) {
-    return new ModelReplica(
+    return ModelReplica.ofGradients(
         objective,
         local,
         cores,

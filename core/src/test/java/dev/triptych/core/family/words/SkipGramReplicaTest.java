@@ -56,7 +56,8 @@ class SkipGramReplicaTest {
     SkipGramReplica replica =
         new SkipGramReplica(
             model,
-            new LocalSteps(steps, 2, numCores, gain, false, MergeRule.MEAN, ModelFamily.REPLICAS),
+            new LocalSteps(
+                steps, 2, numCores, gain, false, false, 0, MergeRule.MEAN, ModelFamily.REPLICAS),
             (double) batchSize / share,
             cores);
     double[] weights = model.initialWeights(1).toArray(model.numParameters());
@@ -92,7 +93,7 @@ class SkipGramReplicaTest {
     SkipGramReplica replica =
         new SkipGramReplica(
             model,
-            new LocalSteps(steps, 2, 2, 1, false, MergeRule.MEAN, ModelFamily.REPLICAS),
+            new LocalSteps(steps, 2, 2, 1, false, false, 0, MergeRule.MEAN, ModelFamily.REPLICAS),
             0.125,
             Cores.ONE);
     BatchStream batches = new BatchStream(BlockSource.of(sentences), 512, 1, 0);
