@@ -1,8 +1,8 @@
 package dev.triptych.report;
 
 import dev.triptych.core.metrics.Validation;
-import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.StalenessHistogram;
+import dev.triptych.core.training.Timeline;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ExecutedPlan;

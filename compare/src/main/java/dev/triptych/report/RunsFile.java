@@ -377,7 +377,7 @@ public record RunsFile(
       @Nullable Staleness staleness) {}
 
   /**
-   * What the workers did when; see {@link dev.triptych.core.timeline.Timeline}.
+   * What the workers did when; see {@link dev.triptych.core.training.Timeline}.
    *
    * @param unit {@value #SECONDS}, on the training clock
    * @param windows stretches of time [from, to] of which all workers have all spans

@@ -2,11 +2,11 @@ package dev.triptych.sync;
 
 import dev.triptych.core.minimizer.Reduction;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.core.training.SnapshotSchedule;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.Timeline;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;

@@ -4,9 +4,9 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.Timeline;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.Timeouts;

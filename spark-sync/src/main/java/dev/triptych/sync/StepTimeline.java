@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.core.timeline.Timeline;
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.SpanRecorder;
+import dev.triptych.core.training.Timeline;
+import dev.triptych.core.training.Timeline.Activity;
 import java.io.Serializable;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.core.timeline.Timeline;
+import dev.triptych.core.training.SpanRecorder;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.Timeline;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.Versions;

@@ -1,10 +1,10 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Progress;
+import dev.triptych.core.training.SpanRecorder;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.Timeline.Activity;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;

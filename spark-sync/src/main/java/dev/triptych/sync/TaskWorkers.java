@@ -1,8 +1,8 @@
 package dev.triptych.sync;
 
-import dev.triptych.core.timeline.SpanRecorder;
 import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Progress;
+import dev.triptych.core.training.SpanRecorder;
 import dev.triptych.spark.allreduce.RowSum;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.worker.LentCores;

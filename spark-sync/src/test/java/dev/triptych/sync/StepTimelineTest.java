@@ -2,8 +2,8 @@ package dev.triptych.sync;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.timeline.Timeline;
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.Timeline;
+import dev.triptych.core.training.Timeline.Activity;
 import dev.triptych.sync.StepTimeline.Turn;
 import java.util.List;
 import org.junit.jupiter.api.Test;

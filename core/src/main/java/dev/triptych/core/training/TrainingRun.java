@@ -1,6 +1,5 @@
 package dev.triptych.core.training;
 
-import dev.triptych.core.timeline.Timeline;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,8 +2,8 @@ package dev.triptych.simulation.pairing;
 
 import dev.triptych.core.virtual.VirtualTime;
 import dev.triptych.gossip.pairing.PairMessage;
-import dev.triptych.gossip.pairing.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode;
+import dev.triptych.gossip.pairing.PairingNode.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.simulation.Faults;
 import dev.triptych.simulation.Network;

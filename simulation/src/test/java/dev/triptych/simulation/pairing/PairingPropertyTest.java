@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.training.Stragglers;
-import dev.triptych.gossip.pairing.PairOrder;
+import dev.triptych.gossip.pairing.PairingNode.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;

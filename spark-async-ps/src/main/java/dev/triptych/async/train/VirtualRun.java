@@ -12,7 +12,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Interleaving;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.Timeline.Activity;
 import dev.triptych.core.virtual.Calibration;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.core.virtual.VirtualCluster;

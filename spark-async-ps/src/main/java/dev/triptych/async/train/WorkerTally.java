@@ -1,7 +1,7 @@
 package dev.triptych.async.train;
 
-import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.SpanRecorder;
+import dev.triptych.core.training.Timeline.Activity;
 import dev.triptych.spark.worker.HostClock;
 import java.io.Serializable;
 

@@ -2,7 +2,7 @@ package dev.triptych.async.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.Timeline.Activity;
 import java.util.List;
 import org.apache.spark.SparkConf;
 import org.apache.spark.serializer.JavaSerializer;

@@ -2,13 +2,13 @@ package dev.triptych.gossip.train;
 
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
-import dev.triptych.core.timeline.SpanRecorder;
-import dev.triptych.core.timeline.Timeline;
 import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Snapshot;
+import dev.triptych.core.training.SpanRecorder;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.StopReason;
+import dev.triptych.core.training.Timeline;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.mixing.TopologyReport;
 import dev.triptych.gossip.rounds.Epoch.StatesLostException;

@@ -7,7 +7,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.data.TrainingData;
-import dev.triptych.spark.stealing.WorkStealing;
+import dev.triptych.spark.worker.WorkStealing;
 
 /**
  * Decentralized training: every worker is a node with weights of its own and averages them with its

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.timeline.SpanRecorder;
+import dev.triptych.core.training.SpanRecorder;
 import dev.triptych.core.training.StalenessHistogram;
 import dev.triptych.core.training.TrainingRun.WorkerActivity;
 import java.io.Serializable;

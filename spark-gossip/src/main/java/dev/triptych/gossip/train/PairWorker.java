@@ -1,7 +1,7 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.DivergenceRule;
+import dev.triptych.core.training.Timeline.Activity;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.pairing.PairingNode;
 import dev.triptych.gossip.rounds.Epoch;

@@ -1,6 +1,6 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.Timeline.Activity;
 import dev.triptych.gossip.algorithm.Message;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.rounds.Epoch;

@@ -4,6 +4,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.model.Objective;
 import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.train.CheckpointFormat.Progress;
+import dev.triptych.gossip.train.RunStates.DriverLimit;
 import dev.triptych.gossip.train.RunStates.StateHandle;
 import dev.triptych.spark.checkpoint.CheckpointDirectory;
 import dev.triptych.spark.checkpoint.Fingerprint;

@@ -1,7 +1,7 @@
 package dev.triptych.gossip.train;
 
-import dev.triptych.core.timeline.Timeline.Activity;
 import dev.triptych.core.training.SnapshotSchedule;
+import dev.triptych.core.training.Timeline.Activity;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.GossipNode;
 import dev.triptych.gossip.train.RoundSum.NodeSnapshot;

@@ -1,6 +1,7 @@
 package dev.triptych.gossip.train;
 
 import dev.triptych.gossip.algorithm.NodeState;
+import dev.triptych.gossip.train.RunStates.DriverLimit;
 import dev.triptych.gossip.train.RunStates.StateHandle;
 import dev.triptych.spark.rdd.BlockStore;
 import java.io.Serializable;

@@ -2,6 +2,7 @@ package dev.triptych.gossip.pairing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.gossip.pairing.PairingNode.PairOrder;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
 import java.util.Arrays;

@@ -7,6 +7,7 @@ import dev.triptych.gossip.pairing.PairMessage.Answer;
 import dev.triptych.gossip.pairing.PairMessage.Request;
 import dev.triptych.gossip.pairing.PairMessage.Settled;
 import dev.triptych.gossip.pairing.PairMessage.Weights;
+import dev.triptych.gossip.pairing.PairingNode.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.gossip.topology.Topologies;
 import java.util.ArrayList;

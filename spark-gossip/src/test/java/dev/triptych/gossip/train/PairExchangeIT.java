@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import dev.triptych.gossip.pairing.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode;
+import dev.triptych.gossip.pairing.PairingNode.PairOrder;
 import dev.triptych.gossip.pairing.PairingNode.Patience;
 import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.topology.Topologies;

@@ -1,9 +1,9 @@
-package dev.triptych.core.timeline;
+package dev.triptych.core.training;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.Timeline.Activity;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

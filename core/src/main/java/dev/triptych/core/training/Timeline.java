@@ -1,4 +1,4 @@
-package dev.triptych.core.timeline;
+package dev.triptych.core.training;
 
 import dev.triptych.core.OptionName;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.triptych.spark.stealing;
+package dev.triptych.spark.worker;
 
 import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.spark.rdd.BlockCopies;

@@ -1,4 +1,4 @@
-package dev.triptych.spark.stealing;
+package dev.triptych.spark.worker;
 
 import dev.triptych.core.data.CompactBlock;
 import dev.triptych.core.stealing.Lease;
@@ -9,8 +9,6 @@ import dev.triptych.spark.data.PeerRows;
 import dev.triptych.spark.transport.DeskAddress;
 import dev.triptych.spark.transport.Endpoint;
 import dev.triptych.spark.transport.TransportException.ConnectionLostException;
-import dev.triptych.spark.worker.TaskWait;
-import dev.triptych.spark.worker.Worker;
 import java.io.Serializable;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
-package dev.triptych.core.timeline;
+package dev.triptych.core.training;
 
-import dev.triptych.core.timeline.Timeline.Activity;
+import dev.triptych.core.training.Timeline.Activity;
 import java.io.Serializable;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

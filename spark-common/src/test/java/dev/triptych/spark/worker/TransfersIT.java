@@ -1,4 +1,4 @@
-package dev.triptych.spark.stealing;
+package dev.triptych.spark.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
