@@ -146,9 +146,8 @@ class LargeStatesIT {
 
   private List<BlockId> storedBlocks() {
     return CollectionConverters.asJava(
-            SparkEnv.get().blockManager().diskBlockManager().getAllBlocks())
-        .stream()
-        .filter(id -> id instanceof RDDBlockId block && block.rddId() > firstRdd)
-        .toList();
+        SparkEnv.get()
+            .blockManager()
+            .getMatchingBlockIds(id -> id instanceof RDDBlockId block && block.rddId() > firstRdd));
   }
 }
