@@ -148,6 +148,10 @@ class LargeStatesIT {
     return CollectionConverters.asJava(
         SparkEnv.get()
             .blockManager()
-            .getMatchingBlockIds(id -> id instanceof RDDBlockId block && block.rddId() > firstRdd));
+            .getMatchingBlockIds(
+                id ->
+                    id instanceof RDDBlockId block
+                        && block.rddId() > firstRdd
+                        && !spark.getPersistentRDDs().containsKey(block.rddId())));
   }
 }
