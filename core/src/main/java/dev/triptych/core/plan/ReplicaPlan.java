@@ -135,7 +135,10 @@ public record ReplicaPlan(
         gain,
         family.usesServers() && !merge.value().hasVelocity() ? rules.serverGain(count) : 1,
         isSparse,
-        sendsAll ? 1 : sentShare(touchedShare(work, rowsPerMessage), replicas.costs()),
+        sendsAll
+            ? 1
+            : sentShare(
+                touchedShare(work, rowsPerMessage), replicas.handOverArrays(safeguards.request())),
         canFuse ? fusedSteps(replicas, data, batch.value(), numSteps.value()) : 0,
         merge,
         data.numRows());
@@ -173,8 +176,8 @@ public record ReplicaPlan(
   }
 
   /** Within a process, finding most of the weights takes longer than copying all of them. */
-  private static double sentShare(double touched, ReplicaCosts costs) {
-    return costs.resources().isLocal() && touched > 0.5 ? 1 : touched;
+  private static double sentShare(double touched, boolean handsOver) {
+    return handsOver && touched > 0.5 ? 1 : touched;
   }
 
   private static double touchedShare(Workload work, double numRows) {

@@ -73,6 +73,14 @@ public record Replicas(
         costs);
   }
 
+  /**
+   * Returns true if messages need not be small. A timed run keeps those of a cluster, because its
+   * bytes are compared and calibrate the simulator.
+   */
+  public boolean handOverArrays(Request request) {
+    return costs.resources().isLocal() && !request.isTimed();
+  }
+
   private static Choice<Integer> cores(int count, ReplicaCosts costs) {
     Resources resources = costs.resources();
     int cores = costs.cores(count);

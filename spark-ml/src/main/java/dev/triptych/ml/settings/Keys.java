@@ -395,7 +395,7 @@ public final class Keys {
           .forWorkersUnless(Keys::isWireOfReplicas)
           .withOption(
               "FORMAT",
-              "Precision of transmitted values, with error feedback: float64, float32 or int8 (async only) (default: float32 with int8 pushes for replicas; float64 for workers, and for async in local mode).");
+              "Precision of transmitted values, with error feedback: float64, float32 or int8 (async only) (default: float32 with int8 pushes for replicas; float64 for workers, and for async replicas in a local fit).");
 
   public static final Key<Boolean> KKT_FILTER =
       key(Setting.KKT_FILTER, SWITCH)

@@ -112,9 +112,9 @@ public final class AsyncRunner extends ModeRunner {
   }
 
   @Override
-  ModeRunner forReplicas(boolean isOneProcess) {
+  ModeRunner forReplicas(boolean handsOverArrays) {
     boolean needsNoWire =
-        isOneProcess && !settings.isSet(Keys.WIRE) && !settings.isSet(Keys.SERVERS);
+        handsOverArrays && !settings.isSet(Keys.WIRE) && !settings.isSet(Keys.SERVERS);
     return needsNoWire ? this : of(settings.with(Keys.WIRE, ValueFormat.INT8), backend);
   }
 

@@ -88,7 +88,7 @@ public final class GossipRunner extends ModeRunner {
   }
 
   @Override
-  ModeRunner forReplicas(boolean isOneProcess) {
+  ModeRunner forReplicas(boolean handsOverArrays) {
     return of(ofReplicas(settings), backend);
   }
 

@@ -94,7 +94,7 @@ public abstract sealed class ModeRunner permits SyncRunner, AsyncRunner, GossipR
       Plan plan, TrainingData data, RunSettings run, ProgressListener progress);
 
   /** Returns the runner with what {@link ReplicaPlan} assumes in place of the workers' defaults. */
-  ModeRunner forReplicas(boolean isOneProcess) {
+  ModeRunner forReplicas(boolean handsOverArrays) {
     return this;
   }
 

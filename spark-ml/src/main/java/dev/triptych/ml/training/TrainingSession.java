@@ -124,7 +124,7 @@ public final class TrainingSession implements AutoCloseable {
         ? planFor(given, method, settings.withWorkers(layout.workers().value()))
         : planFor(
             given,
-            method.forReplicas(own.costs().resources().isLocal()),
+            method.forReplicas(own.handOverArrays(request)),
             settings.withWorkers(layout.numTrainers()));
   }
 
