@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+import math
 import subprocess
 import tempfile
 from collections.abc import Callable
@@ -13,6 +14,7 @@ from typing import Any
 import numpy as np
 import scipy.sparse as sp
 import snapml
+import torch
 import workloads
 from glum import GeneralizedLinearRegressor
 from implicit.cpu.als import AlternatingLeastSquares
@@ -90,6 +92,23 @@ def implicit_als(user: Any, item: Any, params: dict[str, Any], seed: int) -> Sco
 def network(pixels: Any, digits: Any, test: Any, seed: int) -> Scorer:
     model = MLPClassifier((128,), max_iter=10, random_state=seed).fit(pixels.astype(np.float32), digits)
     return lambda: model.predict(test)
+
+
+def pytorch(pixels: Any, digits: Any, test: Any, seed: int) -> Scorer:
+    """Eight epochs of Adam on batches of 256, with a step size that falls linearly; no validation."""
+    epochs, batch = 8, 256
+    torch.manual_seed(seed)
+    x, y = torch.tensor(pixels, dtype=torch.float32), torch.tensor(digits, dtype=torch.long)
+    model = torch.nn.Sequential(torch.nn.Linear(784, 128), torch.nn.Sigmoid(), torch.nn.Linear(128, 10))
+    adam = torch.optim.Adam(model.parameters(), 0.01, fused=True)
+    schedule = torch.optim.lr_scheduler.LinearLR(adam, 1, 0, epochs * math.ceil(len(y) / batch))
+    for _ in range(epochs):
+        for rows in torch.randperm(len(y)).split(batch):
+            adam.zero_grad()
+            torch.nn.functional.cross_entropy(model(x[rows]), y[rows]).backward()
+            adam.step()
+            schedule.step()
+    return lambda: model(torch.tensor(test, dtype=torch.float32)).argmax(1).numpy()
 
 
 def poisson(x: Any, counts: Any, test: Any) -> Scorer:

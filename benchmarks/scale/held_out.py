@@ -28,7 +28,7 @@ ESTIMATORS = [*MODES, "mllib"]
 # The first table of docs/internals/benchmarks.md. A problem's first solver that is no mode is its peer.
 SUITE = {
     "pairs": ["native", *MODES],
-    "digits": ["sklearn", *MODES],
+    "digits": ["pytorch", *MODES],
     "claims": ["glum", *MODES],
     "amounts": ["sync", "mllib"],
     "wide": ["snapml", *MODES],
@@ -36,7 +36,7 @@ SUITE = {
     "plays": ["implicit", *MODES],
     "plays-128": ["implicit", "sync"],
 }
-PEERS = ["native", "implicit", "sklearn", "snapml", "glum", "biases", "constant"]
+PEERS = ["native", "implicit", "pytorch", "sklearn", "snapml", "glum", "biases", "constant"]
 
 
 class Fit(NamedTuple):
@@ -57,7 +57,8 @@ def parse(arguments: list[str]) -> argparse.Namespace:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("problem", choices=[*problems.ALL, "all"], help=f"all is {', '.join(SUITE)}")
-    parser.add_argument("solvers", nargs="*", help=f"{', '.join(ESTIMATORS + PEERS)}; default: a peer and all modes")
+    names = ", ".join([*ESTIMATORS, *PEERS, report.SCAN])
+    parser.add_argument("solvers", nargs="*", help=f"{names}; default: a peer, all modes and the scan")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="of the data and of the fit")
     parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="fits all combinations")
     parser.add_argument("--runs", type=int, default=0, help="further rounds of all solvers, whose medians count")
@@ -115,6 +116,9 @@ def _run(
     switch: str | None,
 ) -> Fit:
     before, start = _megabytes_sent(switch), time.monotonic()
+    if solver == report.SCAN:
+        spark.read.parquet(folder).write.format("noop").mode("overwrite").save()
+        return Fit(time.monotonic() - start, math.nan, [])
     if solver not in ESTIMATORS:
         predict = problem.peers[solver]()
         return Fit(time.monotonic() - start, problem.metric(predict()), [])
@@ -134,7 +138,9 @@ def _describe(fits: list[Fit], metric_name: str, target: float | None) -> str:
     """Leaves the first of several fits out of the medians."""
     warm = fits[1:] or fits
     first = f" (first {fits[0].seconds:.1f} s)" if len(fits) > 1 else ""
-    text = f"{median(fit.seconds for fit in warm):.1f} s{first}, {metric_name} {median(fit.metric for fit in warm):.4f}"
+    text = f"{median(fit.seconds for fit in warm):.2f} s{first}"
+    if not math.isnan(warm[0].metric):
+        text += f", {metric_name} {median(fit.metric for fit in warm):.4f}"
     if warm[0].megabytes:
         text += f", {median(fit.megabytes for fit in warm):.0f} MB sent"
         text += f" ({median(fit.driver_megabytes for fit in warm):.0f} on the driver's link)"
@@ -154,7 +160,8 @@ def _measure(name: str, seed: int, options: argparse.Namespace, jar: Path) -> li
     spark, results = solvers.session(str(jar), options), []
     with tempfile.TemporaryDirectory() as folder:
         problem = problems.ALL[name](Path(folder), seed)
-        chosen, known = options.solvers or SUITE.get(name, [*problem.peers, *MODES]), [*ESTIMATORS, *problem.peers]
+        chosen = options.solvers or [*SUITE.get(name, [*problem.peers, *MODES]), report.SCAN]
+        known = [*ESTIMATORS, *problem.peers, report.SCAN]
         if not set(chosen) <= set(known):
             print(f"{name}: expected solvers among {', '.join(known)}", file=sys.stderr)
             raise SystemExit(2)

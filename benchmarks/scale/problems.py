@@ -292,7 +292,10 @@ def _digits(folder: Path, seed: int, shifts: list[tuple[int, int]]) -> Problem:
         "error",
         lambda predicted: float(np.mean(predicted != test_digits)),
         predict,
-        {"sklearn": lambda: baselines.network(*_read_vectors(folder, "values"), test, seed)},
+        {
+            "pytorch": lambda: baselines.pytorch(*_read_vectors(folder, "values"), test, seed),
+            "sklearn": lambda: baselines.network(*_read_vectors(folder, "values"), test, seed),
+        },
     )
 
 

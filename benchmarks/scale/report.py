@@ -6,6 +6,7 @@ from statistics import median
 from typing import NamedTuple
 
 SECONDS, METRIC, MEGABYTES = range(3)
+SCAN = "scan"  # Spark reads the rows and drops them.
 
 
 class Result(NamedTuple):
@@ -26,7 +27,7 @@ class Result(NamedTuple):
     def seconds(self, solver: str, peer: str | None) -> str:
         """Adds the median of the rounds' ratios."""
         ratios = [own / other for own, other in zip(self.warm(solver, SECONDS), self.warm(peer, SECONDS))]
-        return self.cell(solver, SECONDS, 1) + (f" ({median(ratios):.2f})" if ratios else "")
+        return self.cell(solver, SECONDS, 2) + (f" ({median(ratios):.2f})" if ratios else "")
 
 
 def table(header: list[str], rows: list[list[str]]) -> str:
@@ -36,15 +37,16 @@ def table(header: list[str], rows: list[list[str]]) -> str:
 def markdown(results: list[Result], modes: list[str]) -> str:
     times, metrics, traffic = [], [], []
     for result in results:
-        peer = next((solver for solver in result.rounds if solver not in modes), None)
+        peer = next((solver for solver in result.rounds if solver not in [*modes, SCAN]), None)
         first = next((f"{fits[0][SECONDS]:.0f}" for solver, fits in result.rounds.items() if solver in modes), "")
         own = [result.seconds(mode, peer) for mode in modes]
-        times.append([result.problem, peer or "", result.cell(peer, SECONDS, 1), *own, first])
+        scan = result.cell(SCAN, SECONDS, 2)
+        times.append([result.problem, peer or "", result.cell(peer, SECONDS, 2), *own, scan, first])
         metrics.append([result.problem, result.metric_name, *(result.cell(each, METRIC, 4) for each in [peer, *modes])])
         if any(any(result.warm(solver, MEGABYTES)) for solver in result.rounds):
             traffic.append([result.problem, *(result.cell(each, MEGABYTES, 0) for each in [peer, *modes])])
     tables = [
-        table(["Seconds (ratio)", "Peer", "Its time", *modes, "First fit"], times),
+        table(["Seconds (ratio)", "Peer", "Its time", *modes, "Scan", "First fit"], times),
         table(["Test quality", "Metric", "Peer", *modes], metrics),
         *([table(["MB sent", "Peer", *modes], traffic)] if traffic else []),
     ]
