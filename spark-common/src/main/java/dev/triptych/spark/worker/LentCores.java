@@ -87,6 +87,7 @@ public record LentCores(Duration maxWait) implements Cores {
   }
 
   /** Waking a parked thread takes longer than most waits between the parts of a step. */
+  @SuppressWarnings("ThreadPriorityCheck") // Unlike a plain spin, it frees an oversubscribed core.
   private static void spinUntil(BooleanSupplier isOver) {
     long start = System.nanoTime();
     while (!isOver.getAsBoolean() && System.nanoTime() - start < SPIN_NANOS) {
