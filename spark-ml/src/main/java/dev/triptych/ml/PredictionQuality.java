@@ -19,52 +19,17 @@ import org.jspecify.annotations.Nullable;
 /** Scores the output columns of an MLlib model, by the loss that it was trained on. */
 final class PredictionQuality {
   private static final String OUTPUT = "triptych_output";
-  private static final double MIN_PROBABILITY = 1e-15;
-
-  private enum Kind {
-    LOG_LOSS(Metric.LOG_LOSS.label, "probabilityCol"),
-    HINGE("hinge loss", "rawPredictionCol"),
-    DEVIANCE(Metric.DEVIANCE.label, "predictionCol"),
-    SQUARED(Metric.RMSE.label, "predictionCol");
-
-    private final String metric;
-    private final String param;
-
-    Kind(String metric, String param) {
-      this.metric = metric;
-      this.param = param;
-    }
-
-    static Kind of(Params estimator) {
-      if (estimator.hasParam(HINGE.param)) {
-        return estimator.hasParam(LOG_LOSS.param) ? LOG_LOSS : HINGE;
-      }
-      return estimator instanceof GeneralizedLinearRegression glm
-              && glm.getFamily().equalsIgnoreCase("poisson")
-          ? DEVIANCE
-          : SQUARED;
-    }
-
-    /** Takes the label and the model's output. */
-    double loss(Row row) {
-      double y = row.getDouble(0);
-      if (row.get(1) instanceof Vector byClass) {
-        double own = y < byClass.size() ? byClass.apply((int) y) : 0;
-        return this == HINGE ? Math.max(0, 1 - own) : -Math.log(Math.max(MIN_PROBABILITY, own));
-      }
-      double mean = ((Number) row.get(1)).doubleValue();
-      return this == SQUARED
-          ? (y - mean) * (y - mean)
-          : 2 * ((y == 0 ? 0 : y * Math.log(y / mean)) - y + mean);
-    }
-  }
 
   private PredictionQuality() {}
 
   /** Returns null if no row can be scored. Changes the model's output columns. */
   static @Nullable FitQuality of(Params estimator, Model<?> model, Dataset<Row> heldOut) {
-    Kind kind = Kind.of(estimator);
-    model.set(kind.param, OUTPUT);
+    Metric metric = metric(estimator);
+    model.set(
+        metric == null
+            ? "rawPredictionCol"
+            : metric == Metric.LOG_LOSS ? "probabilityCol" : "predictionCol",
+        OUTPUT);
     return InternalRows.external(
             model
                 .transform(heldOut)
@@ -75,9 +40,32 @@ final class PredictionQuality {
         .filter(row -> row.getDouble(2) > 0)
         .aggregate(
             new FoldedLoss(),
-            (sums, row) -> sums.add(row.getDouble(2) * kind.loss(row), row.getDouble(2)),
+            (sums, row) -> sums.add(row.getDouble(2) * loss(metric, row), row.getDouble(2)),
             FoldedLoss::merge)
-        .quality(kind.metric, kind == Kind.SQUARED ? Math::sqrt : mean -> mean);
+        .quality(
+            metric == null ? "hinge loss" : metric.label,
+            metric == null ? mean -> mean : metric::ofMean);
+  }
+
+  /** Returns null for the hinge loss. */
+  private static @Nullable Metric metric(Params estimator) {
+    if (estimator.hasParam("rawPredictionCol")) {
+      return estimator.hasParam("probabilityCol") ? Metric.LOG_LOSS : null;
+    }
+    return estimator instanceof GeneralizedLinearRegression glm
+            && glm.getFamily().equalsIgnoreCase("poisson")
+        ? Metric.DEVIANCE
+        : Metric.RMSE;
+  }
+
+  /** Takes the label and the model's output. */
+  private static double loss(@Nullable Metric metric, Row row) {
+    double label = row.getDouble(0);
+    double output =
+        row.get(1) instanceof Vector byClass
+            ? (label < byClass.size() ? byClass.apply((int) label) : 0)
+            : ((Number) row.get(1)).doubleValue();
+    return metric == null ? Math.max(0, 1 - output) : metric.term(label, output);
   }
 
   /** Returns the numbers of the column that a param names, or ones. */

@@ -416,7 +416,7 @@ class LbfgsIT {
                 ProgressListener.SILENT);
 
     assertThat(run.updates()).as("more iterates than snapshots").isGreaterThan(8);
-    double numCorrect = TestMetric.ACCURACY.sum(model, test, run.collectedWeights());
+    double numCorrect = TestMetric.of(model.labelKind()).sum(model, test, run.collectedWeights());
     assertThat(run.trace().get(run.trace().size() - 1).testMetric())
         .isEqualTo(numCorrect / test.numRows());
     data.blocks().unpersist();

@@ -15,6 +15,9 @@ public enum Metric {
   RECALL("recallAt10", "recall@10"),
   NDCG("ndcgAt10", "NDCG@10");
 
+  /** The smallest probability in the log loss, as in MLlib's evaluator. */
+  private static final double MIN_PROBABILITY = 1e-15;
+
   /** The name in {@code runs.json}, which is MLlib's where it has one. */
   public final String fieldName;
 
@@ -33,6 +36,31 @@ public enum Metric {
       case REAL -> RMSE;
       case COUNT -> DEVIANCE;
     };
+  }
+
+  /**
+   * Returns one row's term of a metric that is a mean over rows.
+   *
+   * @param prediction a class for accuracy, the probability of the label for the log loss, and
+   *     otherwise the expected label
+   */
+  public double term(double label, double prediction) {
+    return switch (this) {
+      case ACCURACY -> prediction == label ? 1 : 0;
+      case LOG_LOSS -> -Math.log(Math.max(MIN_PROBABILITY, prediction));
+      case RMSE -> (prediction - label) * (prediction - label);
+      case DEVIANCE -> {
+        double logMean = Math.log(Math.max(Double.MIN_NORMAL, prediction));
+        yield 2 * ((label == 0 ? 0 : label * (Math.log(label) - logMean)) - label + prediction);
+      }
+      case AUC, R2, PRECISION, RECALL, NDCG ->
+          throw new IllegalStateException(this + " is not a mean over rows");
+    };
+  }
+
+  /** Returns the metric, given the mean of its {@linkplain #term terms}. */
+  public double ofMean(double mean) {
+    return this == RMSE ? Math.sqrt(mean) : mean;
   }
 
   /** Returns true if {@code value} is strictly better than {@code other}. */

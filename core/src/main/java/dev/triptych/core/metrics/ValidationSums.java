@@ -68,11 +68,10 @@ public final class ValidationSums implements Serializable {
   }
 
   private double term(double score, double label) {
-    return switch (metric) {
-      case ACCURACY -> score == label ? 1 : 0;
-      case DEVIANCE -> 2 * HALF_DEVIANCE.value(score, label);
-      default -> (score - label) * (score - label);
-    };
+    // A wild score overflows as a rate, but not in the loss.
+    return metric == Metric.DEVIANCE
+        ? 2 * HALF_DEVIANCE.value(score, label)
+        : metric.term(label, score);
   }
 
   /** Adds other sums, and returns these. */
@@ -101,7 +100,7 @@ public final class ValidationSums implements Serializable {
 
   public Validation result() {
     double mean = histogram != null ? histogram.areaUnderRoc() : metricSum / weight;
-    return new Validation(loss / weight, metric == Metric.RMSE ? Math.sqrt(mean) : mean);
+    return new Validation(loss / weight, metric.ofMean(mean));
   }
 
   /**

@@ -2,60 +2,44 @@ package dev.triptych.spark.evaluate;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss.LabelKind;
+import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
-import java.util.function.DoubleBinaryOperator;
+import java.io.Serializable;
 
-/** How good weights are on examples they were not trained on. */
-@SuppressWarnings("ImmutableEnumChecker") // its functions have no state
-public enum TestMetric {
-  /** Share of examples whose score has the label's sign; a score of 0 counts as −1. */
-  ACCURACY("accuracy", (score, label) -> score > 0 == label > 0 ? 1 : 0),
-  /** Share of examples whose predicted class is the label. */
-  CLASS_ACCURACY("accuracy", (score, label) -> score == label ? 1 : 0),
-  /** √ of the mean squared difference between score and label. */
-  RMSE("rmse", (score, label) -> (score - label) * (score - label)),
-  /**
-   * √ of the mean squared difference between the rate exp(score) and the count. If rows have
-   * weights, these are exposures and the labels are counts per exposure.
-   */
-  COUNT_RMSE("rmse", (score, label) -> Math.pow(Math.exp(score) - label, 2));
-
-  private final String fieldName;
-  private final DoubleBinaryOperator ofRow;
-
-  TestMetric(String fieldName, DoubleBinaryOperator ofRow) {
-    this.fieldName = fieldName;
-    this.ofRow = ofRow;
-  }
-
+/**
+ * How good weights are on examples they were not trained on: the accuracy of classes, or the RMSE
+ * of numbers. The weights of counts are exposures, and their labels are counts per exposure.
+ */
+public record TestMetric(LabelKind labels, Metric metric) implements Serializable {
   /** The metric for a kind of label. */
-  public static TestMetric of(LabelKind labelKind) {
-    return switch (labelKind) {
-      case BINARY -> ACCURACY;
-      case REAL -> RMSE;
-      case COUNT -> COUNT_RMSE;
-      case CLASS -> CLASS_ACCURACY;
-    };
+  public static TestMetric of(LabelKind labels) {
+    boolean areClasses = labels == LabelKind.BINARY || labels == LabelKind.CLASS;
+    return new TestMetric(labels, areClasses ? Metric.ACCURACY : Metric.RMSE);
   }
 
   /** Name in {@code runs.json}. */
   public String fieldName() {
-    return fieldName;
+    return metric.fieldName;
   }
 
-  /** Summed over the rows of a block. */
+  /** Summed over the rows of a block. A binary score of 0 counts as −1. */
   public double sum(Model model, ExampleBlock block, double[] weights) {
     double sum = 0;
     for (int r = 0; r < block.numRows(); r++) {
-      double exposure = this == COUNT_RMSE ? block.weight(r) : 1;
+      double score = model.score(block, r, weights);
+      double label = block.label(r);
       sum +=
-          exposure * exposure * ofRow.applyAsDouble(model.score(block, r, weights), block.label(r));
+          switch (labels) {
+            case BINARY -> metric.term(label > 0 ? 1 : -1, score > 0 ? 1 : -1);
+            case COUNT -> block.weight(r) * block.weight(r) * metric.term(label, Math.exp(score));
+            case CLASS, REAL -> metric.term(label, score);
+          };
     }
     return sum;
   }
 
   /** Returns the metric, given the {@link #sum} over all rows divided by their number. */
   public double ofMean(double mean) {
-    return fieldName.equals("rmse") ? Math.sqrt(mean) : mean;
+    return metric.ofMean(mean);
   }
 }

@@ -99,7 +99,7 @@ final class CandidateGroup {
   }
 
   private void scorePredictions(int candidate, Dataset<Row> predictions) {
-    Scoring scoring = Scoring.ofPredictions(evaluator, predictions);
+    Scoring scoring = Scoring.ofOutputs(evaluator, predictions.schema());
     if (scoring == null) {
       results.setMetric(candidate, OptionalDouble.of(evaluator.evaluate(predictions)));
     } else {

@@ -1,10 +1,14 @@
 package dev.triptych.ml.tuning;
 
+import dev.triptych.core.metrics.PredictionSums;
+import dev.triptych.core.metrics.PredictionSums.OfClasses;
+import dev.triptych.core.metrics.PredictionSums.OfNumbers;
 import dev.triptych.spark.cluster.TreeReduction;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.function.Function;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function0;
 import org.apache.spark.ml.evaluation.BinaryClassificationEvaluator;
@@ -16,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 /** An evaluator's metric, computed for several models at once. */
 @FunctionalInterface
 interface Metric {
+  /** The rough size of one model's sums, which only decides whether executors merge them first. */
+  long TYPICAL_BYTES = 4096;
+
   /**
    * Returns one value per model; runs Spark jobs. A value is empty if the labels and weights leave
    * the metric undefined, and NaN if the model's scores do.
@@ -32,16 +39,17 @@ interface Metric {
     } else if (evaluator.getClass() == MulticlassClassificationEvaluator.class) {
       var multiclass = (MulticlassClassificationEvaluator) evaluator;
       String name = multiclass.getMetricName();
-      double label = multiclass.getMetricLabel();
-      double beta = multiclass.getBeta();
+      // The scores of the log loss are the rows' losses.
       return name.equals("logLoss")
-          ? summed(() -> new RegressionSums(RegressionSums.MEAN_SCORE, false))
-          : summed(() -> new ClassSums(name, label, beta));
+          ? summed(OfNumbers::new, sums -> sums.value("mean", false))
+          : summed(
+              OfClasses::new,
+              sums -> sums.value(name, multiclass.getMetricLabel(), multiclass.getBeta()));
     } else if (evaluator.getClass() == RegressionEvaluator.class) {
       var regression = (RegressionEvaluator) evaluator;
-      String name = regression.getMetricName();
-      boolean isThroughOrigin = regression.getThroughOrigin();
-      return summed(() -> new RegressionSums(name, isThroughOrigin));
+      return summed(
+          OfNumbers::new,
+          sums -> sums.value(regression.getMetricName(), regression.getThroughOrigin()));
     }
     return null;
   }
@@ -61,10 +69,17 @@ interface Metric {
       this.labels = labels;
       this.weights = weights;
     }
+
+    void addTo(PredictionSums<?> sums) {
+      for (int k = 0; k < values.length; k++) {
+        sums.add(labels[k], values[k], weights[k]);
+      }
+    }
   }
 
   /** Returns the metric that takes one Spark job. */
-  private static <S extends Sums<S>> Metric summed(Function0<S> empty) {
+  private static <S extends PredictionSums<S>> Metric summed(
+      Function0<S> empty, Function<S, OptionalDouble> value) {
     return (scores, numModels) -> {
       JavaRDD<List<S>> partitions =
           scores.mapPartitions(
@@ -73,7 +88,7 @@ interface Metric {
                 for (int k = 0; k < numModels; k++) {
                   sums.add(empty.call());
                 }
-                blocks.forEachRemaining(block -> sums.get(block.modelIndex).add(block));
+                blocks.forEachRemaining(block -> block.addTo(sums.get(block.modelIndex)));
                 return List.of(sums).iterator();
               });
       List<S> totals =
@@ -85,22 +100,9 @@ interface Metric {
                 }
                 return sums;
               },
-              numModels * Sums.TYPICAL_BYTES,
+              numModels * TYPICAL_BYTES,
               TreeReduction.DEFAULT_DEPTH);
-      return totals.stream().map(Sums::value).toList();
+      return totals.stream().map(value).toList();
     };
-  }
-
-  /** The sufficient statistics of a metric, for one model. */
-  interface Sums<S extends Sums<S>> extends Serializable {
-    /** A rough size, which only decides whether executors merge the sums first. */
-    long TYPICAL_BYTES = 4096;
-
-    void add(Scores scores);
-
-    void merge(S other);
-
-    /** See {@link Metric#compute}. */
-    OptionalDouble value();
   }
 }

@@ -5,14 +5,13 @@ import dev.triptych.ml.tuning.Scoring.Scorer;
 import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.InternalRows;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalDouble;
-import java.util.Queue;
+import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.SparkEnv;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -28,6 +27,8 @@ import scala.reflect.ClassTag$;
 final class ModelBatch {
   /** Bounds the models that the driver and each task hold, whatever the size of the grid. */
   private static final long MAX_BYTES = 16L << 20;
+
+  private static final int SCORES_PER_BLOCK = 1 << 18;
 
   /** A candidate's model. */
   static final class Member {
@@ -91,7 +92,12 @@ final class ModelBatch {
     try {
       JavaRDD<Scores> scores =
           rows.mapPartitions(
-              partition -> new ScoreIterator(partition, columns, deserialize(scorers.value())));
+                  partition -> {
+                    List<Scorer> own = deserialize(scorers.value());
+                    return IteratorUtils.transformedIterator(
+                        partition, first -> scoreBlock(first, partition, columns, own));
+                  })
+              .flatMap(List::iterator);
       return members.get(0).metric.compute(scores, members.size());
     } finally {
       if (!rows.context().isStopped()) {
@@ -112,67 +118,40 @@ final class ModelBatch {
         .toList();
   }
 
-  /** Scores the rows of a partition with several models, one block of rows at a time. */
-  private static final class ScoreIterator implements Iterator<Scores> {
-    private static final int SCORES_PER_BLOCK = 1 << 18;
-
-    private final Iterator<InternalRow> rows;
-    private final Scoring.Columns columns;
-    private final List<Scorer> scorers;
-    private final Queue<Scores> block = new ArrayDeque<>();
-
-    /** The rows have the layout of {@link Scoring.Columns#select}. */
-    ScoreIterator(Iterator<InternalRow> rows, Scoring.Columns columns, List<Scorer> scorers) {
-      this.rows = rows;
-      this.columns = columns;
-      this.scorers = scorers;
-    }
-
-    @Override
-    public boolean hasNext() {
-      return !block.isEmpty() || rows.hasNext();
-    }
-
-    @Override
-    public Scores next() {
-      if (block.isEmpty() && rows.hasNext()) {
-        scoreBlock();
-      }
-      return block.remove();
-    }
-
-    private void scoreBlock() {
-      int capacity = Math.max(1, SCORES_PER_BLOCK / scorers.size());
-      double[] labels = new double[capacity];
-      double[] weights = new double[capacity];
-      double[][] values = new double[scorers.size()][capacity];
-      int numRows = 0;
-      for (; numRows < capacity && rows.hasNext(); numRows++) {
-        InternalRow row = rows.next();
-        Vector input = columns.input(row);
-        labels[numRows] = columns.label(row);
-        weights[numRows] = columns.weight(row);
-        for (int k = 0; k < values.length; k++) {
-          values[k][numRows] = scorers.get(k).score(input, labels[numRows]);
-        }
-      }
-      labels = Arrays.copyOf(labels, numRows);
-      weights = Arrays.copyOf(weights, numRows);
+  /** Scores the next rows, which have the layout of {@link Scoring.Columns#select}. */
+  private static List<Scores> scoreBlock(
+      InternalRow first,
+      Iterator<InternalRow> rest,
+      Scoring.Columns columns,
+      List<Scorer> scorers) {
+    int capacity = Math.max(1, SCORES_PER_BLOCK / scorers.size());
+    double[] labels = new double[capacity];
+    double[] weights = new double[capacity];
+    double[][] values = new double[scorers.size()][capacity];
+    int numRows = 0;
+    for (; numRows == 0 || (numRows < capacity && rest.hasNext()); numRows++) {
+      InternalRow row = numRows == 0 ? first : rest.next();
+      Vector input = columns.input(row);
+      labels[numRows] = columns.label(row);
+      weights[numRows] = columns.weight(row);
       for (int k = 0; k < values.length; k++) {
-        double[] scores = Arrays.copyOf(values[k], numRows);
-        block.add(
-            new Scores(
-                k,
-                scores,
-                labels,
-                scorers.get(k).dropsNaN() ? withoutNaN(weights, scores) : weights));
+        values[k][numRows] = scorers.get(k).score(input, labels[numRows]);
       }
     }
-
-    private static double[] withoutNaN(double[] weights, double[] scores) {
-      double[] kept = new double[weights.length];
-      Arrays.setAll(kept, row -> Double.isNaN(scores[row]) ? 0 : weights[row]);
-      return kept;
+    labels = Arrays.copyOf(labels, numRows);
+    weights = Arrays.copyOf(weights, numRows);
+    List<Scores> block = new ArrayList<>();
+    for (int k = 0; k < values.length; k++) {
+      double[] scores = Arrays.copyOf(values[k], numRows);
+      double[] kept = scorers.get(k).dropsNaN() ? withoutNaN(weights, scores) : weights;
+      block.add(new Scores(k, scores, labels, kept));
     }
+    return block;
+  }
+
+  private static double[] withoutNaN(double[] weights, double[] scores) {
+    double[] kept = new double[weights.length];
+    Arrays.setAll(kept, row -> Double.isNaN(scores[row]) ? 0 : weights[row]);
+    return kept;
   }
 }

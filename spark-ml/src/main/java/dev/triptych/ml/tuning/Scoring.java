@@ -95,56 +95,66 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
 
   /** Returns the scoring of rows that the model has not transformed, or null if it has to. */
   static @Nullable Scoring of(Model<?> model, Evaluator evaluator, Dataset<Row> validation) {
-    Metric metric = Metric.of(evaluator);
-    StructType schema = validation.schema();
-    if (metric == null || !hasLabels(schema, evaluator)) {
+    if (metric(evaluator, validation.schema()) == null) {
       return null;
-    }
-    List<String> inputCols;
-    Scorer scorer;
-    if (model instanceof PredictionModel<?, ?> predictor && isPlain(predictor)) {
-      model.transformSchema(schema);
-      inputCols = List.of(predictor.getFeaturesCol());
-      scorer = scorer(predictor, evaluator);
+    } else if (model instanceof PredictionModel<?, ?> predictor && isPlain(predictor)) {
+      Scoring reading = ofOutputs(evaluator, model.transformSchema(validation.schema()));
+      Output output = output(predictor, outputCol(evaluator));
+      if (reading == null || output == null) {
+        return null;
+      }
+      Scorer read = reading.scorer;
+      return reading.with(
+          List.of(predictor.getFeaturesCol()),
+          (features, label) -> read.score(output.of(features), label));
     } else if (model instanceof ALSModel als
         && als.getClass() == ALSModel.class
-        && evaluator instanceof RegressionEvaluator regression
-        && regression.getPredictionCol().equals(als.getPredictionCol())) {
-      model.transformSchema(schema);
-      inputCols = List.of(als.getUserCol(), als.getItemCol());
-      scorer = RatingScorer.collect(als);
-    } else {
-      return null;
+        && evaluator instanceof RegressionEvaluator
+        && outputCol(evaluator).equals(als.getPredictionCol())) {
+      Scoring reading = ofOutputs(evaluator, model.transformSchema(validation.schema()));
+      Scorer scorer = RatingScorer.collect(als);
+      return reading == null || scorer == null
+          ? null
+          : reading.with(List.of(als.getUserCol(), als.getItemCol()), scorer);
     }
-    return scorer == null ? null : new Scoring(columns(evaluator, inputCols), scorer, metric);
+    return null;
+  }
+
+  private Scoring with(List<String> inputCols, Scorer other) {
+    return new Scoring(new Columns(columns.labelCol, columns.weightCol, inputCols), other, metric);
   }
 
   /** Returns null if only the evaluator can compute the metric, or report what is wrong. */
-  static @Nullable Scoring ofPredictions(Evaluator evaluator, Dataset<Row> predictions) {
-    Metric metric = Metric.of(evaluator);
-    StructType schema = predictions.schema();
-    if (metric == null || !hasLabels(schema, evaluator)) {
+  static @Nullable Scoring ofOutputs(Evaluator evaluator, StructType schema) {
+    Metric metric = metric(evaluator, schema);
+    if (metric == null) {
       return null;
     }
-    String column;
-    Scorer scorer;
-    if (evaluator instanceof BinaryClassificationEvaluator binary) {
-      column = binary.getRawPredictionCol();
-      int positive = isNumeric(schema, column) ? 0 : 1;
-      scorer =
-          isNumeric(schema, column) || isVector(schema, column)
-              ? (output, label) -> output.apply(positive)
-              : null;
-    } else if (evaluator instanceof MulticlassClassificationEvaluator multiclass
-        && multiclass.getMetricName().equals("logLoss")) {
-      column = multiclass.getProbabilityCol();
-      double eps = multiclass.getEps();
-      scorer = isVector(schema, column) ? (output, label) -> logLoss(output, label, eps) : null;
-    } else {
-      column = ((HasPredictionCol) evaluator).getPredictionCol();
-      scorer = isNumeric(schema, column) ? (output, label) -> output.apply(0) : null;
+    String column = outputCol(evaluator);
+    boolean isVector = type(schema, column) instanceof VectorUDT;
+    Scorer scorer = isNumeric(schema, column) ? (output, label) -> output.apply(0) : null;
+    if (evaluator instanceof BinaryClassificationEvaluator && isVector) {
+      scorer = (output, label) -> output.apply(1);
+    } else if (isLogLoss(evaluator)) {
+      double eps = ((MulticlassClassificationEvaluator) evaluator).getEps();
+      scorer = isVector ? (output, label) -> logLoss(output, label, eps) : null;
     }
     return scorer == null ? null : new Scoring(columns(evaluator, List.of(column)), scorer, metric);
+  }
+
+  /** Returns the column of the model's output that one of MLlib's three evaluators reads. */
+  private static String outputCol(Evaluator evaluator) {
+    if (evaluator instanceof BinaryClassificationEvaluator binary) {
+      return binary.getRawPredictionCol();
+    }
+    return isLogLoss(evaluator)
+        ? ((MulticlassClassificationEvaluator) evaluator).getProbabilityCol()
+        : ((HasPredictionCol) evaluator).getPredictionCol();
+  }
+
+  private static boolean isLogLoss(Evaluator evaluator) {
+    return evaluator instanceof MulticlassClassificationEvaluator multiclass
+        && multiclass.getMetricName().equals("logLoss");
   }
 
   private static Columns columns(Evaluator evaluator, List<String> inputCols) {
@@ -153,18 +163,19 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
     return new Columns(((HasLabelCol) evaluator).getLabelCol(), weightCol, inputCols);
   }
 
-  private static boolean hasLabels(StructType schema, Evaluator evaluator) {
+  /** Returns null for another evaluator, or if its labels or weights are not numbers. */
+  private static @Nullable Metric metric(Evaluator evaluator, StructType schema) {
+    Metric metric = Metric.of(evaluator);
+    if (metric == null) {
+      return null;
+    }
     Columns columns = columns(evaluator, List.of());
-    return isNumeric(schema, columns.labelCol)
-        && (columns.weightCol.isEmpty() || isNumeric(schema, columns.weightCol));
+    boolean hasWeights = columns.weightCol.isEmpty() || isNumeric(schema, columns.weightCol);
+    return hasWeights && isNumeric(schema, columns.labelCol) ? metric : null;
   }
 
   static boolean isNumeric(StructType schema, String name) {
     return type(schema, name) instanceof NumericType;
-  }
-
-  private static boolean isVector(StructType schema, String name) {
-    return type(schema, name) instanceof VectorUDT;
   }
 
   /** Finds a column as the evaluators do, also a nested one or one in another case. */
@@ -182,54 +193,29 @@ record Scoring(Columns columns, Scorer scorer, Metric metric) {
         && !(model instanceof GeneralizedLinearRegressionModel glm && glm.isSet(glm.offsetCol()));
   }
 
+  /** Returns what {@code transform} writes to a column, or null if that is not known. */
   @SuppressWarnings("unchecked") // All of MLlib's predictors take vectors.
-  private static @Nullable Scorer scorer(PredictionModel<?, ?> any, Evaluator evaluator) {
+  private static @Nullable Output output(PredictionModel<?, ?> any, String column) {
     var model = (PredictionModel<Vector, ?>) any;
-    if (evaluator instanceof RegressionEvaluator regression) {
-      return prediction(model, regression.getPredictionCol());
-    } else if (evaluator instanceof BinaryClassificationEvaluator binary) {
-      return positiveScore(model, binary.getRawPredictionCol());
+    boolean isPrediction = column.equals(model.getPredictionCol());
+    if (!(model instanceof ClassificationModel<Vector, ?> classifier)) {
+      return isPrediction ? features -> Vectors.dense(model.predict(features)) : null;
+    } else if (column.equals(classifier.getRawPredictionCol())) {
+      return classifier::predictRaw;
+    } else if (classifier instanceof ProbabilisticClassificationModel<Vector, ?> probabilistic
+        && column.equals(probabilistic.getProbabilityCol())) {
+      return probabilistic::predictProbability;
     }
-    MulticlassClassificationEvaluator multiclass = (MulticlassClassificationEvaluator) evaluator;
-    Scorer prediction = prediction(model, multiclass.getPredictionCol());
-    if (prediction == null || !multiclass.getMetricName().equals("logLoss")) {
-      return prediction;
-    }
-    double eps = multiclass.getEps();
-    return model instanceof ProbabilisticClassificationModel<Vector, ?> classifier
-            && writes(classifier.getProbabilityCol(), multiclass.getProbabilityCol())
-        ? (features, label) -> logLoss(classifier.predictProbability(features), label, eps)
+    // Without raw predictions, transform can round differently at the threshold, as predict does.
+    return isPrediction && !classifier.getRawPredictionCol().isEmpty()
+        ? features -> Vectors.dense(classifier.raw2prediction(classifier.predictRaw(features)))
         : null;
   }
 
-  /** An empty name turns an output column off. */
-  private static boolean writes(String outputCol, String column) {
-    return !column.isEmpty() && column.equals(outputCol);
-  }
-
-  private static @Nullable Scorer prediction(PredictionModel<Vector, ?> model, String column) {
-    if (!writes(model.getPredictionCol(), column)) {
-      return null;
-    } else if (model instanceof ClassificationModel<Vector, ?> classifier) {
-      // This is what transform computes; predict can round differently at the threshold.
-      return classifier.getRawPredictionCol().isEmpty()
-          ? null
-          : (features, label) -> classifier.raw2prediction(classifier.predictRaw(features));
-    }
-    return (features, label) -> model.predict(features);
-  }
-
-  private static @Nullable Scorer positiveScore(PredictionModel<Vector, ?> model, String column) {
-    if (model instanceof ClassificationModel<Vector, ?> classifier
-        && classifier.numClasses() == 2) {
-      if (writes(classifier.getRawPredictionCol(), column)) {
-        return (features, label) -> classifier.predictRaw(features).apply(1);
-      } else if (classifier instanceof ProbabilisticClassificationModel<Vector, ?> probabilistic
-          && writes(probabilistic.getProbabilityCol(), column)) {
-        return (features, label) -> probabilistic.predictProbability(features).apply(1);
-      }
-    }
-    return prediction(model, column);
+  /** Computes one output column from the features; a number becomes a vector of size 1. */
+  @FunctionalInterface
+  private interface Output extends Serializable {
+    Vector of(Vector features);
   }
 
   /** A class that the training rows lacked has the probability 0. */

@@ -49,7 +49,7 @@ class ScoringIT {
       ModelBatch alone = new ModelBatch();
       alone.add(
           new ModelBatch.Member(
-              0, Objects.requireNonNull(Scoring.ofPredictions(evaluator, predictions))));
+              0, Objects.requireNonNull(Scoring.ofOutputs(evaluator, predictions.schema()))));
       FoldResults ofPredictions = new FoldResults(1, false);
       alone.score(predictions, ofPredictions);
       double expected = evaluator.evaluate(predictions);

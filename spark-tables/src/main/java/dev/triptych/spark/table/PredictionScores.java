@@ -1,11 +1,13 @@
 package dev.triptych.spark.table;
 
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.PredictionSums;
+import dev.triptych.core.metrics.PredictionSums.OfClasses;
+import dev.triptych.core.metrics.PredictionSums.OfNumbers;
 import dev.triptych.core.metrics.Scorecard;
-import java.util.Arrays;
-import java.util.EnumMap;
+import dev.triptych.spark.read.InternalRows;
 import java.util.List;
-import java.util.Map;
+import org.apache.spark.api.java.function.Function4;
 import org.apache.spark.ml.evaluation.BinaryClassificationEvaluator;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -15,66 +17,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Computes the metrics of predictions in a table, all of whose rows have a label. */
 final class PredictionScores {
-  /** The smallest probability in the log loss, as in MLlib's evaluator. */
-  private static final double MIN_PROBABILITY = 1e-15;
-
   private PredictionScores() {}
 
   static Scorecard ofNumbers(
       Dataset<Row> rows, Column label, Column prediction, boolean areCounts) {
-    return ofNumbers(rows, label, prediction, functions.lit(1.0), areCounts);
+    return areCounts
+        ? ofExposures(rows, label, prediction, functions.lit(1.0))
+        : scorecard(rows, new OfNumbers(), OfNumbers::add, label, prediction, functions.lit(1.0));
   }
 
   /** Scores counts beside a constant rate. */
   static Scorecard ofExposures(
       Dataset<Row> rows, Column label, Column prediction, Column exposure) {
-    return ofNumbers(rows, label, prediction, exposure, true);
-  }
-
-  private static Scorecard ofNumbers(
-      Dataset<Row> rows, Column label, Column prediction, Column exposure, boolean areCounts) {
-    Column mean = functions.greatest(prediction, functions.lit(Double.MIN_NORMAL));
-    Column rate = functions.avg(label).divide(functions.avg(exposure));
-    Row row =
-        rows.select(
-                functions.avg(label),
-                // The mean square of label − rate · exposure, whose mean is 0.
-                functions
-                    .var_pop(label)
-                    .minus(rate.multiply(2).multiply(functions.covar_pop(label, exposure)))
-                    .plus(rate.multiply(rate).multiply(functions.var_pop(exposure))),
-                functions.avg(functions.pow(prediction.minus(label), 2)),
-                meanTimesLog(label, label.divide(exposure))
-                    .plus(functions.avg(label).multiply(functions.log(functions.avg(exposure)))),
-                meanTimesLog(label, label)
-                    .plus(
-                        functions.avg(
-                            mean.minus(label).minus(label.multiply(functions.log(mean))))),
-                functions.min(label))
-            .first();
-    if (row.isNullAt(0)) {
-      return new Scorecard(Map.of(), Map.of());
-    }
-    double variance = row.getDouble(1);
-    Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
-    metrics.put(Metric.RMSE, Math.sqrt(row.getDouble(2)));
-    if (areCounts && row.getDouble(5) >= 0) {
-      metrics.put(Metric.DEVIANCE, 2 * row.getDouble(4));
-    } else if (variance > 0) {
-      metrics.put(Metric.R2, 1 - row.getDouble(2) / variance);
-    }
-    // A constant is trivially perfect for a single label.
-    return new Scorecard(
-        metrics,
-        variance > 0
-            ? Scorecard.constantOfNumbers(row.getDouble(0), variance, row.getDouble(3))
-            : Map.of());
-  }
-
-  /** Returns the mean of y log x, in which labels up to 0 count as 0. */
-  private static Column meanTimesLog(Column label, Column x) {
-    return functions.avg(
-        functions.when(label.gt(0), label.multiply(functions.log(x))).otherwise(0.0));
+    return scorecard(rows, new OfNumbers(), OfNumbers::addCount, label, prediction, exposure);
   }
 
   /**
@@ -96,32 +51,39 @@ final class PredictionScores {
         prediction
             .cast("string")
             .equalTo(functions.get(functions.lit(classes.toArray(String[]::new)), index));
-    Column likelihood =
-        probabilities == null ? functions.lit(1.0) : functions.get(probabilities, index);
-    List<Row> byClass =
-        rows.groupBy(index)
-            .agg(
-                functions.sum(functions.lit(1.0)),
-                functions.sum(isRight.cast("double")),
-                functions.sum(
-                    functions.log(functions.greatest(likelihood, functions.lit(MIN_PROBABILITY)))))
-            .collectAsList();
-    double[] counts = byClass.stream().mapToDouble(row -> row.getDouble(1)).toArray();
-    double total = Arrays.stream(counts).sum();
-    Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
-    metrics.put(
-        Metric.ACCURACY, byClass.stream().mapToDouble(row -> row.getDouble(2)).sum() / total);
-    if (probabilities != null) {
-      metrics.put(
-          Metric.LOG_LOSS, 0 - byClass.stream().mapToDouble(row -> row.getDouble(3)).sum() / total);
+    Scorecard scores =
+        scorecard(
+            rows,
+            new OfClasses(),
+            (sums, actual, predicted, likelihood) ->
+                sums.add(actual, predicted, 1).addLogLoss(Metric.LOG_LOSS.term(actual, likelihood)),
+            index,
+            functions.when(isRight, index).otherwise(-1),
+            probabilities == null
+                ? functions.lit(Double.NaN)
+                : functions.coalesce(functions.get(probabilities, index), functions.lit(0)));
+    if (classes.size() == 2 && !scores.constant().isEmpty()) {
+      Dataset<Row> ranked = rows.select(label.as("label"), confidence.as("rawPrediction"));
+      scores.model().put(Metric.AUC, new BinaryClassificationEvaluator().evaluate(ranked));
     }
-    if (classes.size() == 2 && counts.length == 2) {
-      metrics.put(
-          Metric.AUC,
-          new BinaryClassificationEvaluator()
-              .evaluate(rows.select(label.as("label"), confidence.as("rawPrediction"))));
-    }
-    return new Scorecard(
-        metrics, counts.length > 1 ? Scorecard.constantOfClasses(counts) : Map.of());
+    return scores;
+  }
+
+  /** Sums three columns of numbers, in the rows that have a prediction; a Spark job. */
+  private static <S extends PredictionSums<S>> Scorecard scorecard(
+      Dataset<Row> rows,
+      S empty,
+      Function4<S, Double, Double, Double, S> add,
+      Column label,
+      Column prediction,
+      Column third) {
+    return InternalRows.of(
+            rows.where(prediction.isNotNull())
+                .select(label.cast("double"), prediction.cast("double"), third.cast("double")))
+        .aggregate(
+            empty,
+            (sums, row) -> add.call(sums, row.getDouble(0), row.getDouble(1), row.getDouble(2)),
+            (sums, others) -> sums.merge(others))
+        .scorecard();
   }
 }
