@@ -42,14 +42,12 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.ml.PredictorParams;
 import org.apache.spark.ml.classification.Classifier;
-import org.apache.spark.ml.feature.Instance;
 import org.apache.spark.ml.param.shared.HasAggregationDepth;
 import org.apache.spark.ml.param.shared.HasStandardization;
 import org.apache.spark.ml.param.shared.HasWeightCol;
 import org.apache.spark.ml.regression.FactorizationMachinesParams;
 import org.apache.spark.ml.regression.GeneralizedLinearRegression;
 import org.apache.spark.ml.util.DatasetUtils$;
-import org.apache.spark.rdd.RDD;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -65,9 +63,9 @@ import scala.Predef;
 public final class DatasetRows implements LearnerBatch {
   private final ModeParams<?> params;
 
+  private final Dataset<?> dataset;
   private final Dataset<Row> table;
-  private final double largestClass;
-  private final Supplier<RDD<Instance>> checked;
+  private final @Nullable Integer numClasses;
   private @Nullable DatasetRows validation;
   private Dataset<Row> executed;
   private @Nullable PackedRows packed;
@@ -78,16 +76,12 @@ public final class DatasetRows implements LearnerBatch {
   private @Nullable ShardedFit sharded;
 
   private DatasetRows(
-      ModeParams<?> params,
-      Dataset<Row> table,
-      double largestClass,
-      Supplier<RDD<Instance>> checked) {
+      ModeParams<?> params, Dataset<?> dataset, Dataset<Row> table, @Nullable Integer numClasses) {
     this.params = params;
-
+    this.dataset = dataset;
     this.table = table;
     this.executed = table;
-    this.largestClass = largestClass;
-    this.checked = checked;
+    this.numClasses = numClasses;
   }
 
   /**
@@ -129,10 +123,6 @@ public final class DatasetRows implements LearnerBatch {
                 && !weighted.getWeightCol().isEmpty()
             ? col(weighted.getWeightCol()).cast("double")
             : lit(1.0);
-    double largest =
-        !(estimator instanceof Classifier)
-            ? Double.POSITIVE_INFINITY
-            : numClasses == null ? Integer.MAX_VALUE - 1 : numClasses - 1;
     Dataset<Row> rows =
         dataset.select(
             ArrayUtils.addAll(
@@ -142,11 +132,17 @@ public final class DatasetRows implements LearnerBatch {
                   col(estimator.getFeaturesCol())
                 },
                 more));
-    return new DatasetRows(
-        estimator,
-        rows,
-        largest,
-        () -> DatasetUtils$.MODULE$.extractInstances(estimator, dataset, Option.apply(numClasses)));
+    return new DatasetRows(estimator, dataset, rows, numClasses);
+  }
+
+  /** Returns the estimator that names the columns. */
+  public ModeParams<?> params() {
+    return params;
+  }
+
+  /** Returns the training rows with all their columns, for MLlib's solvers and summaries. */
+  public Dataset<?> dataset() {
+    return dataset;
   }
 
   /**
@@ -157,7 +153,9 @@ public final class DatasetRows implements LearnerBatch {
   @Override
   public DatasetStatistics statistics() {
     if (statistics == null) {
-      DatasetRows owner = SharedRows.load(table, this);
+      DatasetRows owner =
+          SharedRows.cache(
+              table, DatasetRows.class, rows -> rows.loadsLike(this), this::loadedCopy);
       if (owner == null) {
         statistics = look();
       } else {
@@ -235,8 +233,8 @@ public final class DatasetRows implements LearnerBatch {
   }
 
   /** Returns a copy that has read the rows and owns their cache. */
-  DatasetRows loadedCopy() {
-    DatasetRows copy = new DatasetRows(params, table, largestClass, checked);
+  private DatasetRows loadedCopy() {
+    DatasetRows copy = new DatasetRows(params, dataset, table, numClasses);
     copy.isLinear = isLinear;
     try {
       copy.statistics = copy.look();
@@ -248,9 +246,9 @@ public final class DatasetRows implements LearnerBatch {
   }
 
   /** Returns true if both would cache the same rows and compute the same statistics. */
-  boolean loadsLike(DatasetRows other) {
+  private boolean loadsLike(DatasetRows other) {
     return params.getClass().equals(other.params.getClass())
-        && largestClass == other.largestClass
+        && Objects.equals(numClasses, other.numClasses)
         && aggregationDepth() == other.aggregationDepth()
         && (sharded == null || other.mayShard())
         && table.sameSemantics(other.table);
@@ -264,10 +262,17 @@ public final class DatasetRows implements LearnerBatch {
 
   /** Reads and caches the rows; a Spark job. */
   private PackedRows read() {
+    double largestClass =
+        !(params instanceof Classifier)
+            ? Double.POSITIVE_INFINITY
+            : Objects.requireNonNullElse(numClasses, Integer.MAX_VALUE) - 1;
     PackedRows rows = PackedRows.ofVectors(table, largestClass, aggregationDepth());
     packed = rows;
     if (rows.hasInvalidRow()) {
-      checked.get().count(); // Fails with MLlib's message.
+      // Fails with MLlib's message.
+      DatasetUtils$.MODULE$
+          .extractInstances((PredictorParams) params, dataset, Option.apply(numClasses))
+          .count();
       throw new InvalidInputException(
           params.uid()
               + ": expected a valid label, a finite weight and finite features in every row");

@@ -34,15 +34,14 @@ import org.slf4j.LoggerFactory;
  * @param model of the rows' columns, which leave out the features that never occur
  * @param run whose own weights may refer to scaled columns
  * @param residuals only for a linear regression, whose summary MLlib computes during the fit
- * @param converter makes a model of all features
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Fit(
+    DatasetRows rows,
     Model model,
     double[] weights,
     TrainingRun run,
-    @Nullable Residuals residuals,
-    MllibModels converter) {
+    @Nullable Residuals residuals) {
   private static final Logger LOG = LoggerFactory.getLogger(Fit.class);
 
   /**
@@ -87,7 +86,6 @@ public record Fit(
    * @param isContinued whether the start is a trained model
    */
   public static Solver<Fit> nonlinear(
-      ModeParams<?> params,
       DatasetRows rows,
       Objective objective,
       double @Nullable [] start,
@@ -95,7 +93,7 @@ public record Fit(
       boolean isContinued) {
     double[] factors = new double[rows.statistics().features().numFeatures()];
     Arrays.fill(factors, 1);
-    return solver(params, rows, objective, start, factors, decay, isContinued);
+    return solver(rows.params(), rows, objective, start, factors, decay, isContinued);
   }
 
   /** The objective refers to the columns times the {@link DatasetStatistics#factors}. */
@@ -132,7 +130,7 @@ public record Fit(
               model instanceof FactorizationMachine
                   ? trained
                   : scaled(trained, model, factors, true);
-          return of(params, rows, model, weights, planned, run);
+          return of(rows, model, weights, planned, run);
         });
   }
 
@@ -211,28 +209,25 @@ public record Fit(
   }
 
   static Fit of(
-      ModeParams<?> params,
-      DatasetRows rows,
-      Model model,
-      double[] weights,
-      PlannedRun planned,
-      TrainingRun run) {
-    int numFeatures = rows.statistics().numFeatures();
+      DatasetRows rows, Model model, double[] weights, PlannedRun planned, TrainingRun run) {
     return new Fit(
+        rows,
         model,
         weights,
         run,
-        params instanceof LinearRegression ? planned.residuals() : null,
-        new MllibModels(
-            params.uid(),
-            model.numFeatures() == numFeatures ? null : rows.columns(),
-            numFeatures,
-            false));
+        rows.params() instanceof LinearRegression ? planned.residuals() : null);
+  }
+
+  /** Returns what makes a model of all features. */
+  public MllibModels converter() {
+    int numFeatures = rows.statistics().numFeatures();
+    int[] columns = model.numFeatures() == numFeatures ? null : rows.columns();
+    return new MllibModels(rows.params().uid(), columns, numFeatures, false);
   }
 
   /** Returns MLlib's own model of these weights, of the class that goes with the kind of model. */
   public PredictionModel<?, ?> mllibModel() {
-    return converter.convert(model, weights).orElseThrow();
+    return converter().convert(model, weights).orElseThrow();
   }
 
   /** Returns F at every point of the trace, for MLlib's summary. */

@@ -17,7 +17,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.PredictorParams;
@@ -45,24 +45,30 @@ public record MachineFit<
   private static final double DECAY_PER_REG_PARAM = 0.1;
 
   /**
-   * Returns the solver of some rows.
+   * Prepares to fit a dataset, without reading it.
    *
-   * @param mllib fits them with MLlib's own solver
+   * @param mllib fits with MLlib's own solver
    * @param finish adds the summary to a trained model
    */
+  public Trainable.Fitting<M> open(
+      Dataset<?> dataset, Function<Dataset<?>, M> mllib, BiFunction<M, Fit, M> finish) {
+    return new Trainable.Fitting<>(rows(dataset), rows -> solver(rows, mllib, finish));
+  }
+
   @SuppressWarnings("unchecked") // The loss determines the class of the model.
-  public Solver<M> solver(DatasetRows rows, Supplier<M> mllib, BiFunction<M, Fit, M> finish) {
+  private Solver<M> solver(
+      DatasetRows rows, Function<Dataset<?>, M> mllib, BiFunction<M, Fit, M> finish) {
     DatasetStatistics statistics = rows.statistics();
     Initial initial = initialModel == null ? null : Initial.of(initialModel);
     String constant = statistics.reasonToFallBack(false);
     if (initial == null && constant != null) {
-      return Solver.mllib(estimator, constant, mllib);
+      return Solver.mllib(estimator, constant, () -> mllib.apply(rows.dataset()));
     }
     FactorizationMachine machine = machine(rows.modelWidth());
     double[] start =
         initial == null ? usualStart(machine, statistics) : initial.start(estimator, rows, machine);
     WeightDecay decay = weightDecay(statistics.labelDeviation());
-    return Fit.nonlinear(estimator, rows, new Objective(machine, l2), start, decay, initial != null)
+    return Fit.nonlinear(rows, new Objective(machine, l2), start, decay, initial != null)
         .map(
             fit ->
                 finish.apply((M) (initial == null ? fit.mllibModel() : initial.updated(fit)), fit));
@@ -112,8 +118,7 @@ public record MachineFit<
         DECAY_PER_REG_PARAM * params().getRegParam() * (isRegression() ? labelDeviation : 1), 0);
   }
 
-  /** Returns the rows of a dataset, without reading them. */
-  public DatasetRows rows(Dataset<?> dataset) {
+  private DatasetRows rows(Dataset<?> dataset) {
     return DatasetRows.of(estimator, dataset, isRegression() ? null : 2);
   }
 

@@ -78,7 +78,7 @@ record ShardedFit(Sharding sharding, int @Nullable [] kept) {
                 List.of(sharding.line()),
                 false,
                 null),
-            (planned, run) -> Fit.of(params, rows, model, run.collectedWeights(), planned, run));
+            (planned, run) -> Fit.of(rows, model, run.collectedWeights(), planned, run));
     return new Solver<>(
         solver.model(),
         solver.plan(),

@@ -1,10 +1,10 @@
 package dev.triptych.ml;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.commons.lang3.function.Failable;
 import org.apache.spark.ml.Estimator;
@@ -32,8 +32,7 @@ public final class SharedRows implements AutoCloseable {
   private final String alias = Identifiable.randomUID("shared");
 
   private final Dataset<Row> dataset;
-  private final List<DatasetRows> loaded = new ArrayList<>();
-  private final Map<Class<?>, AutoCloseable> caches = new HashMap<>();
+  private final List<AutoCloseable> caches = new ArrayList<>();
   private boolean isClosed;
 
   private SharedRows(Dataset<Row> dataset) {
@@ -64,25 +63,29 @@ public final class SharedRows implements AutoCloseable {
     return dataset;
   }
 
-  /** Returns the owner of the wanted rows' cache, or null if the dataset is not shared. */
-  static @Nullable DatasetRows load(Dataset<?> dataset, DatasetRows wanted) {
-    SharedRows shared = find(dataset);
-    return shared == null ? null : shared.load(wanted);
-  }
-
   /**
-   * Returns the cache of an estimator's own kind of rows, which is closed when the sharing ends, or
-   * null if the dataset is not shared.
+   * Returns a cache of the dataset's rows that suits a fit, or null if the dataset is not shared.
+   * It is closed when the sharing ends.
    */
   public static <C extends AutoCloseable> @Nullable C cache(
-      Dataset<?> dataset, Class<C> kind, Supplier<C> create) {
+      Dataset<?> dataset, Class<C> kind, Predicate<C> suits, Supplier<C> create) {
     SharedRows shared = find(dataset);
-    return shared == null ? null : kind.cast(shared.cache(kind, create));
+    return shared == null ? null : shared.cache(kind, suits, create);
   }
 
-  private synchronized @Nullable AutoCloseable cache(
-      Class<?> kind, Supplier<? extends AutoCloseable> create) {
-    return isClosed ? null : caches.computeIfAbsent(kind, unused -> create.get());
+  private synchronized <C extends AutoCloseable> @Nullable C cache(
+      Class<C> kind, Predicate<C> suits, Supplier<C> create) {
+    if (isClosed) {
+      return null;
+    }
+    for (AutoCloseable cache : caches) {
+      if (kind.isInstance(cache) && suits.test(kind.cast(cache))) {
+        return kind.cast(cache);
+      }
+    }
+    C created = create.get();
+    caches.add(created);
+    return created;
   }
 
   private static @Nullable SharedRows find(Dataset<?> dataset) {
@@ -93,30 +96,14 @@ public final class SharedRows implements AutoCloseable {
     return plan instanceof SubqueryAlias marked ? OPEN.get(marked.alias()) : null;
   }
 
-  private synchronized @Nullable DatasetRows load(DatasetRows wanted) {
-    if (isClosed) {
-      return null;
-    }
-    for (DatasetRows rows : loaded) {
-      if (rows.loadsLike(wanted)) {
-        return rows;
-      }
-    }
-    DatasetRows rows = wanted.loadedCopy();
-    loaded.add(rows);
-    return rows;
-  }
-
   /** Releases the cached rows. */
   @Override
   public synchronized void close() {
-    caches.values().forEach(cache -> Failable.run(cache::close));
-    caches.clear();
     isClosed = true;
     OPEN.remove(alias);
     if (!dataset.sparkSession().sparkContext().isStopped()) {
-      loaded.forEach(DatasetRows::close);
+      caches.forEach(cache -> Failable.run(cache::close));
     }
-    loaded.clear();
+    caches.clear();
   }
 }

@@ -4,6 +4,7 @@ import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.training.Decision;
 import dev.triptych.spark.rdd.LocalClasses;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -102,6 +103,11 @@ public interface Trainable<M> extends Params {
       implements AutoCloseable {
     public Fitting {
       LocalClasses.requireShared(dataset.sparkSession().sparkContext());
+    }
+
+    /** Opens the fit of an estimator of feature vectors. */
+    public Fitting(DatasetRows rows, Function<DatasetRows, Solver<M>> solver) {
+      this(rows.dataset(), rows, () -> solver.apply(rows));
     }
 
     /** Fits, and closes the rows. */

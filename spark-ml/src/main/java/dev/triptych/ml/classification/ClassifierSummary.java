@@ -1,13 +1,11 @@
 package dev.triptych.ml.classification;
 
-import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.Fit;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.commons.lang3.reflect.FieldUtils;
 import org.apache.spark.ml.classification.ClassificationModel;
 import org.apache.spark.ml.param.ParamMap;
-import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.param.shared.HasWeightCol;
 import org.apache.spark.ml.util.HasTrainingSummary;
 import org.apache.spark.sql.Dataset;
@@ -29,18 +27,14 @@ interface ClassifierSummary<S> {
       String weightCol,
       double[] objectiveHistory);
 
-  /** Gives the model of an estimator's fit its summary, and returns it. */
+  /** Gives the model of a fit its summary, and returns it. */
   static <S, M extends ClassificationModel<?, ?> & HasTrainingSummary<S>> M added(
-      M model,
-      Params estimator,
-      Dataset<?> dataset,
-      DatasetRows rows,
-      Fit fit,
-      ClassifierSummary<S> constructor) {
+      M model, Fit fit, ClassifierSummary<S> constructor) {
+    Dataset<?> dataset = fit.rows().dataset();
     var copy = (ClassificationModel<?, ?>) model.copy(ParamMap.empty());
-    var outputs = estimator.copyValues(copy, ParamMap.empty()).findSummaryModel();
+    var outputs = fit.rows().params().copyValues(copy, ParamMap.empty()).findSummaryModel();
     ClassificationModel<?, ?> scorer = outputs._1();
-    Supplier<Dataset<Row>> asRead = rows.asRead();
+    Supplier<Dataset<Row>> asRead = fit.rows().asRead();
     double[] history = fit.objectiveHistory();
     return fit.withSummary(
         model,

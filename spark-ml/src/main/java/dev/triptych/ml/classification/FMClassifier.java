@@ -1,15 +1,12 @@
 package dev.triptych.ml.classification;
 
 import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.MachineFit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
-import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.ValidationColumn;
 import org.apache.spark.ml.classification.FMClassificationModel;
 import org.apache.spark.ml.classification.FMClassificationTrainingSummaryImpl;
 import org.apache.spark.ml.param.ParamMap;
@@ -59,19 +56,12 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
 
   @Override
   public Fitting<FMClassificationModel> open(Dataset<?> dataset) {
-    DatasetRows rows = machine().rows(dataset);
-    return new Fitting<>(
-        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
-  }
-
-  private Solver<FMClassificationModel> solver(Dataset<?> dataset, DatasetRows rows) {
     return machine()
-        .solver(
-            rows,
-            () -> super.train(dataset),
+        .open(
+            dataset,
+            super::train,
             (model, fit) ->
-                ClassifierSummary.added(
-                    model, this, dataset, rows, fit, FMClassificationTrainingSummaryImpl::new));
+                ClassifierSummary.added(model, fit, FMClassificationTrainingSummaryImpl::new));
   }
 
   private MachineFit<FMClassifier, FMClassificationModel> machine() {

@@ -16,7 +16,6 @@ import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.ValidationColumn;
 import org.apache.spark.ml.classification.LinearSVCModel;
 import org.apache.spark.ml.classification.LinearSVCTrainingSummaryImpl;
 import org.apache.spark.ml.param.ParamMap;
@@ -64,12 +63,11 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
 
   @Override
   public Fitting<LinearSVCModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.ofLinear(this, dataset, 2);
-    return new Fitting<>(
-        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
+    return new Fitting<>(DatasetRows.ofLinear(this, dataset, 2), this::solver);
   }
 
-  private Solver<LinearSVCModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<LinearSVCModel> solver(DatasetRows rows) {
+    Dataset<?> dataset = rows.dataset();
 
     DatasetStatistics statistics = rows.statistics();
     String constant = statistics.reasonToFallBack(false);
@@ -90,12 +88,7 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
         .map(
             fit ->
                 ClassifierSummary.added(
-                    (LinearSVCModel) fit.mllibModel(),
-                    this,
-                    dataset,
-                    rows,
-                    fit,
-                    LinearSVCTrainingSummaryImpl::new));
+                    (LinearSVCModel) fit.mllibModel(), fit, LinearSVCTrainingSummaryImpl::new));
   }
 
   /**

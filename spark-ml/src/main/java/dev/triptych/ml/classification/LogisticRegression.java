@@ -16,7 +16,6 @@ import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.ValidationColumn;
 import java.util.Arrays;
 import java.util.Locale;
 import org.apache.spark.ml.classification.BinaryLogisticRegressionTrainingSummaryImpl;
@@ -76,12 +75,11 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
 
   @Override
   public Fitting<LogisticRegressionModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);
-    return new Fitting<>(
-        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
+    return new Fitting<>(DatasetRows.ofLinear(this, dataset, null), this::solver);
   }
 
-  private Solver<LogisticRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<LogisticRegressionModel> solver(DatasetRows rows) {
+    Dataset<?> dataset = rows.dataset();
     if (usingBoundConstrainedOptimization()) {
       requireModeSync("bounds on coefficients and intercepts");
       return Solver.mllib(this, "the coefficients have bounds", () -> super.train(dataset));
@@ -114,12 +112,7 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
                 center(model, fit.weights());
               }
               return ClassifierSummary.added(
-                  (LogisticRegressionModel) fit.mllibModel(),
-                  this,
-                  dataset,
-                  rows,
-                  fit,
-                  summary(numClasses));
+                  (LogisticRegressionModel) fit.mllibModel(), fit, summary(numClasses));
             });
   }
 

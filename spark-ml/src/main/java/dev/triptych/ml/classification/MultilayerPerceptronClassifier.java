@@ -12,7 +12,6 @@ import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.ValidationColumn;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
@@ -66,13 +65,12 @@ public class MultilayerPerceptronClassifier
 
   @Override
   public Fitting<MultilayerPerceptronClassificationModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.of(this, dataset, getLayers()[getLayers().length - 1]);
     return new Fitting<>(
-        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
+        DatasetRows.of(this, dataset, getLayers()[getLayers().length - 1]), this::solver);
   }
 
-  private Solver<MultilayerPerceptronClassificationModel> solver(
-      Dataset<?> dataset, DatasetRows rows) {
+  private Solver<MultilayerPerceptronClassificationModel> solver(DatasetRows rows) {
+    Dataset<?> dataset = rows.dataset();
     int[] layers = getLayers();
     Vector start = initialModel == null ? null : weightsOf(initialModel);
     Supplier<MultilayerPerceptronClassificationModel> mllib =
@@ -99,17 +97,13 @@ public class MultilayerPerceptronClassifier
     }
     MultilayerPerceptron network = new MultilayerPerceptron(layers);
     double[] weights = start == null ? null : reordered(start, network);
-    return Fit.nonlinear(this, rows, new Objective(network, 0), weights, null, start != null)
-        .map(fit -> withSummary(dataset, rows, fit));
+    return Fit.nonlinear(rows, new Objective(network, 0), weights, null, start != null)
+        .map(this::withSummary);
   }
 
-  private MultilayerPerceptronClassificationModel withSummary(
-      Dataset<?> dataset, DatasetRows rows, Fit fit) {
+  private MultilayerPerceptronClassificationModel withSummary(Fit fit) {
     return ClassifierSummary.added(
         (MultilayerPerceptronClassificationModel) fit.mllibModel(),
-        this,
-        dataset,
-        rows,
         fit,
         (predictions, score, prediction, label, weight, history) ->
             new MultilayerPerceptronClassificationTrainingSummaryImpl(

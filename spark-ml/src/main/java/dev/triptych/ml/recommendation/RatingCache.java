@@ -23,7 +23,8 @@ final class RatingCache implements AutoCloseable {
 
   /** Returns the cache of a dataset's ratings, shared or not. The caller must close it. */
   static RatingCache of(Dataset<?> dataset) {
-    RatingCache shared = SharedRows.cache(dataset, RatingCache.class, RatingCache::new);
+    RatingCache shared =
+        SharedRows.cache(dataset, RatingCache.class, any -> true, RatingCache::new);
     return shared == null ? new RatingCache() : shared.retain();
   }
 

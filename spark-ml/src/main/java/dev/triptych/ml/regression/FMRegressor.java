@@ -1,16 +1,13 @@
 package dev.triptych.ml.regression;
 
 import dev.triptych.core.loss.SquaredLoss;
-import dev.triptych.ml.DatasetRows;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Incremental;
 import dev.triptych.ml.MachineFit;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.SharedRows;
-import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.ValidationColumn;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.ml.util.Identifiable;
@@ -59,17 +56,8 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
 
   @Override
   public Fitting<FMRegressionModel> open(Dataset<?> dataset) {
-    DatasetRows rows = machine().rows(dataset);
-    return new Fitting<>(
-        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
-  }
-
-  private Solver<FMRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
     return machine()
-        .solver(
-            rows,
-            () -> super.train(dataset),
-            (model, fit) -> RunSummary.remembered(model, fit.run()));
+        .open(dataset, super::train, (model, fit) -> RunSummary.remembered(model, fit.run()));
   }
 
   private MachineFit<FMRegressor, FMRegressionModel> machine() {

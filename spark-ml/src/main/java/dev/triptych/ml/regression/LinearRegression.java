@@ -18,7 +18,6 @@ import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
 import dev.triptych.ml.Trainable;
-import dev.triptych.ml.ValidationColumn;
 import dev.triptych.ml.training.Residuals;
 import java.util.List;
 import java.util.Map;
@@ -77,23 +76,21 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
 
   @Override
   public Fitting<LinearRegressionModel> open(Dataset<?> dataset) {
-    DatasetRows rows = DatasetRows.ofLinear(this, dataset, null);
-    return new Fitting<>(
-        dataset, rows, () -> solver(ValidationColumn.training(this, dataset), rows));
+    return new Fitting<>(DatasetRows.ofLinear(this, dataset, null), this::solver);
   }
 
-  private Solver<LinearRegressionModel> solver(Dataset<?> dataset, DatasetRows rows) {
+  private Solver<LinearRegressionModel> solver(DatasetRows rows) {
+    Dataset<?> dataset = rows.dataset();
     boolean isHuber = getLoss().equals("huber");
     if (isHuber) {
       requireModeSync("loss huber");
-      return Solver.mllib(this, "the loss is huber", () -> byMllib(dataset, rows));
+      return Solver.mllib(this, "the loss is huber", () -> byMllib(rows));
     }
     boolean isDirect = allowsLbfgs() && !isModelParallel() && !getSolver().equals("l-bfgs");
     int numFeatures = isDirect ? DatasetStatistics.numFeatures(dataset, getFeaturesCol()) : 0;
     Decision direct = GramPlan.solver(isDirect, false, () -> numFeatures);
     if (direct != null && numFeatures > 0) {
-      return Solver.direct(
-          this, rows.gramPlan().addTo(List.of(direct)), () -> solveDirectly(dataset, rows));
+      return Solver.direct(this, rows.gramPlan().addTo(List.of(direct)), () -> solveDirectly(rows));
     } else if (direct != null || (isDirect && getSolver().equals("normal"))) {
       return Solver.mllib(
           this, "the normal equations need 1 to 4096 features", () -> super.train(dataset));
@@ -102,7 +99,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     DatasetStatistics statistics = rows.statistics();
     String constant = statistics.reasonToFallBack(true);
     if (constant != null) {
-      return Solver.mllib(this, constant, () -> byMllib(dataset, rows));
+      return Solver.mllib(this, constant, () -> byMllib(rows));
     }
     LinearModel model = new LinearModel(new SquaredLoss(), rows.modelWidth(), getFitIntercept());
     Objective objective = new Objective(model, regularizer(statistics.labelDeviation()));
@@ -110,15 +107,15 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
         .map(fit -> withSummary(dataset, statistics.labels(), fit));
   }
 
-  private LinearRegressionModel byMllib(Dataset<?> dataset, DatasetRows rows) {
-    LinearRegressionModel model = super.train(dataset);
+  private LinearRegressionModel byMllib(DatasetRows rows) {
+    LinearRegressionModel model = super.train(rows.dataset());
     if (isDefined(weightCol()) && !getWeightCol().isEmpty()) {
       RegressionSummaries.setR2(model.summary(), rows.statistics().labels(), getFitIntercept());
     }
     return model;
   }
 
-  private LinearRegressionModel solveDirectly(Dataset<?> dataset, DatasetRows rows) {
+  private LinearRegressionModel solveDirectly(DatasetRows rows) {
     LeastSquares problem =
         new LeastSquares(
             getFitIntercept(),
@@ -133,7 +130,7 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
     LinearRegressionTrainingSummary summary =
         RegressionSummaries.of(
             forSummary(model),
-            dataset,
+            rows.dataset(),
             rows.statistics().labels(),
             Residuals.of(rows.blocks(), model.numFeatures(), solution.weights(), 1),
             solution.objectives(),
