@@ -15,7 +15,9 @@ import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.Broadcasts;
+import dev.triptych.spark.rdd.GroupedRdd;
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -44,19 +46,29 @@ public final class ValidationRows {
     this.local = local;
   }
 
-  /** Counts cached rows, and collects them if they fit the driver; up to two Spark jobs. */
+  /**
+   * Counts cached rows, and collects them if they fit the driver. One Spark job does both, unless
+   * the partitions are uneven.
+   */
   public static ValidationRows of(JavaRDD<ExampleBlock> cached) {
-    long[] counts =
-        cached
-            .map(
-                block ->
-                    new long[] {
-                      IntStream.range(0, block.numRows()).filter(r -> block.weight(r) > 0).count(),
-                      block.numStored()
-                    })
-            .fold(new long[2], (a, b) -> new long[] {a[0] + b[0], a[1] + b[1]});
-    ValidationPlan.Size size = new ValidationPlan.Size(counts[0], counts[1]);
-    return new ValidationRows(cached, size, size.fitsDriver() ? Collect.toList(cached) : null);
+    int numParts = cached.getNumPartitions();
+    List<Part> parts =
+        Collect.toList(
+            GroupedRdd.mapPartitions(
+                cached, (index, blocks) -> List.of(new Part(blocks, numParts)).iterator()));
+    ValidationPlan.Size size =
+        new ValidationPlan.Size(
+            parts.stream().mapToLong(part -> part.numRows).sum(),
+            parts.stream().mapToLong(part -> part.numStored).sum());
+    if (!size.fitsDriver()) {
+      return new ValidationRows(cached, size, null);
+    }
+    return new ValidationRows(
+        cached,
+        size,
+        parts.stream().allMatch(part -> part.isSent)
+            ? parts.stream().flatMap(part -> part.blocks.stream()).toList()
+            : Collect.toList(cached));
   }
 
   /** Evaluates weights on rows that are not kept; a Spark job. */
@@ -185,6 +197,31 @@ public final class ValidationRows {
       throw new IllegalStateException("interrupted while reading weights for validation", e);
     }
     return sums;
+  }
+
+  /**
+   * The size of a partition, and its blocks if all partitions of that size would fit the driver.
+   */
+  private static final class Part implements Serializable {
+    private static final long serialVersionUID = 1L;
+
+    final List<ExampleBlock> blocks = new ArrayList<>();
+    long numRows;
+    long numStored;
+    boolean isSent = true;
+
+    Part(Iterator<ExampleBlock> all, int numParts) {
+      while (all.hasNext()) {
+        ExampleBlock block = all.next();
+        numRows += IntStream.range(0, block.numRows()).filter(r -> block.weight(r) > 0).count();
+        numStored += block.numStored();
+        isSent = new ValidationPlan.Size(numRows, numParts * numStored).fitsDriver();
+        blocks.add(block);
+        if (!isSent) {
+          blocks.clear();
+        }
+      }
+    }
   }
 
   @FunctionalInterface
