@@ -133,6 +133,11 @@ public record RunSettings(
     return SnapshotSchedule.limitFor(numValues, MAX_SNAPSHOT_BYTES, 2 * snapshots());
   }
 
+  /** The same for snapshots at checks, of which a trace shows all that memory allows. */
+  public static int maxCheckedSnapshots(long numValues) {
+    return SnapshotSchedule.limitFor(numValues, MAX_SNAPSHOT_BYTES, Integer.MAX_VALUE);
+  }
+
   /**
    * Steps from one trace point to the next, for {@link #snapshots} points in all epochs; where the
    * run may end sooner, up to 16 points in an epoch at first.

@@ -108,6 +108,11 @@ public sealed interface Request {
   record ExtendRun(long budget) implements Event {}
 
   /**
+   * Change the budget while the workers run, unless it is used up; answered by {@link Answer.Done}.
+   */
+  record MoveBudget(long budget) implements Event {}
+
+  /**
    * An installed state is that of a run which goes on now, with new workers; answered by {@link
    * Answer.Done}.
    */

@@ -138,6 +138,8 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
       remove(dead.worker(), now);
     } else if (event instanceof Request.ExtendRun extend) {
       extend(extend.budget());
+    } else if (event instanceof Request.MoveBudget move) {
+      record.moveBudget(move.budget());
     } else if (event instanceof Request.ResumeRun resume) {
       resume(resume.budget());
     } else if (event instanceof Request.Hold) {

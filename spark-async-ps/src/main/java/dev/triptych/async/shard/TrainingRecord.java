@@ -126,6 +126,13 @@ final class TrainingRecord {
     budget = newBudget;
   }
 
+  /** Leaves a budget that is used up, because some workers may have stopped. */
+  void moveBudget(long newBudget) {
+    if (progress() == RunPhase.RUNNING) {
+      budget = newBudget;
+    }
+  }
+
   /** α after the epochs so far. */
   double stepSize() {
     return settings.stepSize().at((double) numExamples / settings.numExamples());

@@ -1,10 +1,12 @@
 package dev.triptych.async.train;
 
+import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.SpanRecorder;
@@ -20,6 +22,7 @@ import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.ProgressListener.LiveStatus;
 import dev.triptych.spark.Versions;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.spark.evaluate.SnapshotEvaluator;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.worker.GangLaunch;
 import java.time.Duration;
@@ -41,8 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run as the driver sees it: runs the workers as a Spark job (several, one after the other,
- * when a target has to be checked in between), watches that something moves, and evaluates what the
+ * One run as the driver sees it: runs the workers as a Spark job (several, one after the other, if
+ * the workers must stop for an evaluation), watches that something moves, and evaluates what the
  * weights were, with the training clock stopped.
  *
  * <p>Subclasses keep the weights and counts between the jobs: on parameter servers ({@link
@@ -52,7 +55,8 @@ import org.slf4j.LoggerFactory;
 abstract class AsyncRun {
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
   private static final Logger LOG = LoggerFactory.getLogger(AsyncRun.class);
-  private static final long POLL_MILLIS = 500;
+  private static final long LOOK_NANOS = 500_000_000;
+  private static final long LIVE_POLL_NANOS = 3_000_000;
 
   final Objective objective;
   final TrainingData data;
@@ -73,6 +77,8 @@ abstract class AsyncRun {
   private long clockNanos;
   // The updates of the weights that the run returns if it ends now.
   private long selected;
+
+  private @Nullable LiveValidation live;
 
   AsyncRun(
       Objective objective, TrainingData data, AsyncSettings settings, ProgressListener progress) {
@@ -148,6 +154,11 @@ abstract class AsyncRun {
     return updates;
   }
 
+  /** Returns the servers if the driver can validate their weights while they train, or null. */
+  @Nullable DriverClient nearServers() {
+    return null;
+  }
+
   /** Trains until the epochs are done or there is a reason to stop earlier. */
   final AsyncTrainer.Outcome train() throws InterruptedException {
     // A clock is one gradient of every worker.
@@ -161,6 +172,60 @@ abstract class AsyncRun {
     long numUpdates =
         settings.consistency().averagesClocks() ? numClocks : numClocks * run.numWorkers();
 
+    Validator validator = progress.validator();
+    DriverClient servers = nearServers();
+    StopReason reason =
+        validator != null && servers != null && stopsOnlyToValidate() && validator.isOnDriver()
+            ? trainWhileValidating(servers, validator, examplesPerClock, numClocks)
+            : trainInSegments(examplesPerClock, numClocks, numUpdates);
+    List<Integer> behind = underrepresented(status().get(0));
+    // With pinned rows, a worker that Spark has replaced may simply be slow, and would be again.
+    if (reason == StopReason.COMPLETED && !behind.isEmpty() && stolen() != null) {
+      throw new MissedRowsException(behind);
+    }
+    return outcome(reason);
+  }
+
+  private boolean stopsOnlyToValidate() {
+    Budget budget = run.budget();
+    return hasUnblockedReplicas()
+        && budget.checks() == Budget.Checks.EPOCHS
+        && budget.tolerance() == 0
+        && budget.target() == null
+        && budget.maxSeconds() == null;
+  }
+
+  private StopReason trainWhileValidating(
+      DriverClient servers, Validator validator, long examplesPerClock, long numClocks)
+      throws InterruptedException {
+    long clocksPerEpoch = Math.max(1, Math.round((double) numClocks / run.epochs()));
+    LiveValidation checks =
+        new LiveValidation(
+            servers,
+            validator,
+            data.numRows(),
+            clocksPerEpoch * examplesPerClock,
+            numClocks * examplesPerClock,
+            RunSettings.maxCheckedSnapshots(objective.model().numParameters()));
+    live = checks;
+    do {
+      trainUntil(checks.budget(), clocksPerEpoch * run.numWorkers());
+      checks.catchUp(status());
+    } while (!checks.isOver() && !hasDiverged());
+    // The run ends at its last check: what the workers did meanwhile does not count.
+    trace.addAll(SnapshotEvaluator.trace(objective, data, checks.snapshots()));
+    if (!checks.isOver()) {
+      trace.addAll(evaluateAfter(last().updates()));
+    }
+    progress.evaluated(last());
+    selected = last().updates();
+    return checks.isOver() ? StopReason.COMPLETED : StopReason.DIVERGED;
+  }
+
+  /** Stops the workers whenever the weights are evaluated. */
+  private StopReason trainInSegments(long examplesPerClock, long numClocks, long numUpdates)
+      throws InterruptedException {
+    long interval = run.snapshotInterval(0, numUpdates);
     long clocks = 0;
     while (clocks < numClocks) {
       clocks = run.nextStop(clocks, numClocks);
@@ -171,28 +236,27 @@ abstract class AsyncRun {
       // When the first round of a clock arrives, the other replicas' rounds are in flight. Servers
       // still apply those, so waiting for the whole budget would add a round to each of them.
       long threshold = hasUnblockedReplicas() ? budget - examplesPerClock + 1 : budget;
-      trainUntil(threshold, numUpdates);
+      trainUntil(threshold, interval);
       if (threshold < budget && clocks == numClocks && isShortOf(budget)) {
-        trainUntil(budget, numUpdates); // A checkpoint or a failure left fewer rounds in flight.
+        trainUntil(budget, interval); // A checkpoint or a failure left fewer rounds in flight.
       }
       int numKnown = trace.size();
       boolean reached = evaluate();
       boolean isOver = validateFrom(numKnown);
-      boolean diverged = status().stream().anyMatch(s -> s.progress() == RunPhase.DIVERGED);
+      boolean diverged = hasDiverged();
       boolean isOutOfTime = clocks < numClocks && run.isOutOfTime(clockNanos / 1e9);
       StopReason reason = StopReason.of(diverged, reached, () -> isOutOfTime);
       if (reason != null) {
-        return outcome(reason);
+        return reason;
       } else if (isOver || PlateauRule.hasConverged(trace, run.budget().tolerance())) {
         break;
       }
     }
-    List<Integer> behind = underrepresented(status().get(0));
-    // With pinned rows, a worker that Spark has replaced may simply be slow, and would be again.
-    if (!behind.isEmpty() && stolen() != null) {
-      throw new MissedRowsException(behind);
-    }
-    return outcome(StopReason.COMPLETED);
+    return StopReason.COMPLETED;
+  }
+
+  private boolean hasDiverged() throws InterruptedException {
+    return status().stream().anyMatch(shard -> shard.progress() == RunPhase.DIVERGED);
   }
 
   private boolean hasUnblockedReplicas() {
@@ -201,9 +265,7 @@ abstract class AsyncRun {
   }
 
   private boolean isShortOf(long budget) throws InterruptedException {
-    List<ShardStatus> shards = status();
-    return shards.get(0).numExamples() < budget
-        && shards.stream().noneMatch(shard -> shard.progress() == RunPhase.DIVERGED);
+    return status().get(0).numExamples() < budget && !hasDiverged();
   }
 
   /**
@@ -213,13 +275,21 @@ abstract class AsyncRun {
   final List<WorkerTally> supervise(Future<List<List<WorkerTally>>> job, GangLaunch launch)
       throws InterruptedException {
     SilentWorkers silent = new SilentWorkers(System.nanoTime());
+    long lastLook = System.nanoTime();
     try {
       while (true) {
         try {
-          return job.get(POLL_MILLIS, TimeUnit.MILLISECONDS).stream()
+          return job.get(live == null ? LOOK_NANOS : LIVE_POLL_NANOS, TimeUnit.NANOSECONDS).stream()
               .flatMap(List::stream)
               .toList();
         } catch (TimeoutException e) {
+          if (live != null) {
+            live.catchUp(status());
+            if (System.nanoTime() - lastLook < LOOK_NANOS) {
+              continue;
+            }
+            lastLook = System.nanoTime();
+          }
           if (launch.isQueued()) {
             silent = new SilentWorkers(System.nanoTime());
           }
@@ -240,8 +310,8 @@ abstract class AsyncRun {
     }
   }
 
-  private void trainUntil(long numExamples, long numUpdates) throws InterruptedException {
-    extend(numExamples, run.snapshotInterval(0, numUpdates));
+  private void trainUntil(long numExamples, long snapshotInterval) throws InterruptedException {
+    extend(numExamples, snapshotInterval);
     List<WorkerTally> done = runWorkers();
     while (done.isEmpty()) {
       // The shards know where each worker continues, and fence its cancelled task.

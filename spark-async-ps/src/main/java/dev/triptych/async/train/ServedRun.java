@@ -178,6 +178,11 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
   }
 
   @Override
+  @Nullable DriverClient nearServers() {
+    return isSparse || isOnExecutors() || keepsBest() ? null : client();
+  }
+
+  @Override
   List<TracePoint> evaluate(List<SnapshotSummary> fresh) throws InterruptedException {
     return isSparse || isOnExecutors()
         ? ServedEvaluation.trace(

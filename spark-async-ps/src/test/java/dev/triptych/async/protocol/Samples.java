@@ -55,6 +55,7 @@ public final class Samples {
                 settings.with(
                     settings.length(), new InitialWeights.Given(new double[] {1, -2, 0.5}))),
             new Request.ExtendRun(10_000),
+            new Request.MoveBudget(20_000),
             new Request.RemoveWorker(2),
             new Request.Status(),
             new Request.FetchWeights(12, Selection.all()),

@@ -36,6 +36,19 @@ class ShardMachineTest {
   }
 
   @Test
+  void aBudgetMovesUntilItIsUsedUp() {
+    ShardMachine<String> machine = open(1, Consistency.asp(), 100);
+    machine.take(new Request.MoveBudget(200), 0, "driver", 0);
+    assertThat(push(machine, 0, 0, 0, 0, "a", 1))
+        .containsExactly(new ShardReply<>("a", weights(1, -1, -2)));
+
+    machine.take(new Request.MoveBudget(0), 0, "driver", 2);
+    machine.take(new Request.MoveBudget(300), 0, "driver", 3);
+
+    assertThat(machine.status().progress()).isEqualTo(Answer.RunPhase.DONE);
+  }
+
+  @Test
   void aRepeatedPushIsAcknowledgedButNotAppliedAgain() {
     ShardMachine<String> machine = open(1, Consistency.asp(), 100);
     push(machine, 0, 0, 0, 0, "a", 1);

@@ -130,6 +130,11 @@ public final class Validator {
     return isOver();
   }
 
+  /** Returns true if a check needs no Spark job. */
+  public boolean isOnDriver() {
+    return rows.size().fitsDriver();
+  }
+
   /** Returns the validation rows. */
   public JavaRDD<ExampleBlock> blocks() {
     return rows.blocks();

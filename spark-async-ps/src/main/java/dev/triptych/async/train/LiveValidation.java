@@ -1,0 +1,112 @@
+package dev.triptych.async.train;
+
+import dev.triptych.async.client.DriverClient;
+import dev.triptych.async.protocol.Answer.SnapshotSummary;
+import dev.triptych.async.protocol.Request;
+import dev.triptych.async.protocol.ShardStatus;
+import dev.triptych.core.training.EarlyStopping;
+import dev.triptych.core.training.Snapshot;
+import dev.triptych.core.training.SnapshotSchedule;
+import dev.triptych.spark.evaluate.Validator;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates the servers' snapshots on the driver while the workers go on, so that a run is one
+ * Spark job and no check waits for a slow worker.
+ *
+ * <p>The servers' budget ends one check after the next. If validation falls that far behind, the
+ * workers stop and are started again. Not thread-safe.
+ */
+final class LiveValidation {
+  private final DriverClient client;
+  private final Validator validator;
+  private final long numRows;
+  private final long perEpoch;
+  private final long total;
+  private final SnapshotSchedule<Snapshot> earlier;
+  private @Nullable Snapshot latest;
+  private int numChecks;
+  // The examples at the next check.
+  private long due;
+  private boolean isOver;
+
+  /**
+   * Creates the validation of a run whose servers keep a snapshot after each epoch.
+   *
+   * @param perEpoch the examples between two of those
+   * @param total the examples of all epochs
+   * @param maxSnapshots that the trace keeps
+   */
+  LiveValidation(
+      DriverClient client,
+      Validator validator,
+      long numRows,
+      long perEpoch,
+      long total,
+      int maxSnapshots) {
+    this.client = client;
+    this.validator = validator;
+    this.numRows = numRows;
+    this.perEpoch = perEpoch;
+    this.total = total;
+    this.earlier = new SnapshotSchedule<Snapshot>(1, maxSnapshots).keepingOldest();
+  }
+
+  private long checkAfter(long examples) {
+    return Math.min(
+        total, perEpoch * EarlyStopping.checkAfter((double) examples / (double) perEpoch));
+  }
+
+  /** Returns the examples after which the workers must wait for the next check. */
+  long budget() {
+    return isOver ? 0 : checkAfter(due == 0 ? checkAfter(0) : due);
+  }
+
+  /** Returns true after the last check of the run. */
+  boolean isOver() {
+    return isOver;
+  }
+
+  /** Validates the snapshots that are due at these shards, and moves their budget. */
+  void catchUp(List<ShardStatus> shards) throws InterruptedException {
+    long examples = shards.stream().mapToLong(ShardStatus::numExamples).min().orElseThrow();
+    while (!isOver && examples >= due) {
+      SnapshotSummary kept =
+          client.keepAndList(0, 0).stream()
+              .filter(snapshot -> snapshot.numExamples() >= due)
+              .findFirst()
+              .orElse(null);
+      if (kept == null) {
+        return; // Running shards need not have a version in common.
+      }
+      check(kept);
+      client.tell(new Request.MoveBudget(budget()), "moving the budget");
+      client.tell(
+          new Request.DropSnapshots(kept.version(), validator.bestUpdates()), "dropping snapshots");
+    }
+  }
+
+  private void check(SnapshotSummary kept) throws InterruptedException {
+    if (latest != null && earlier.isDue(numChecks - 1)) {
+      earlier.keep(numChecks - 1, latest);
+    }
+    double[] weights = client.weights(kept.version());
+    latest = new Snapshot(kept.progress(numRows), weights, null, kept.staleness(), List.of());
+    numChecks++;
+    due = checkAfter(kept.numExamples());
+    isOver =
+        (kept.version() > 0 && validator.check(latest.progress(), weights))
+            || kept.numExamples() >= total;
+  }
+
+  /** Returns the start and the checks, of which a long run keeps every second, fourth and so on. */
+  List<Snapshot> snapshots() {
+    List<Snapshot> all = new ArrayList<>(earlier.kept());
+    if (latest != null) {
+      all.add(latest);
+    }
+    return all;
+  }
+}
