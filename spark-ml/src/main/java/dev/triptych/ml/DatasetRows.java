@@ -250,8 +250,13 @@ public final class DatasetRows implements LearnerBatch {
     return params.getClass().equals(other.params.getClass())
         && Objects.equals(numClasses, other.numClasses)
         && aggregationDepth() == other.aggregationDepth()
+        && balancesLoad() == other.balancesLoad()
         && (sharded == null || other.mayShard())
         && table.sameSemantics(other.table);
+  }
+
+  private boolean balancesLoad() {
+    return new ModeTraining(params).balancesLoad();
   }
 
   private int aggregationDepth() {
@@ -266,7 +271,7 @@ public final class DatasetRows implements LearnerBatch {
         !(params instanceof Classifier)
             ? Double.POSITIVE_INFINITY
             : Objects.requireNonNullElse(numClasses, Integer.MAX_VALUE) - 1;
-    PackedRows rows = PackedRows.ofVectors(table, largestClass, aggregationDepth());
+    PackedRows rows = PackedRows.ofVectors(table, largestClass, aggregationDepth(), balancesLoad());
     packed = rows;
     if (rows.hasInvalidRow()) {
       // Fails with MLlib's message.

@@ -152,6 +152,11 @@ public record ModeTraining(
     return hasOwnWeights ? given.without(Keys.MIXING) : given;
   }
 
+  /** See {@link ModeRunner#balancesLoad}. */
+  public boolean balancesLoad() {
+    return ModeRunner.of(settings()).balancesLoad();
+  }
+
   /** Returns the manifest of the checkpoint that the fit resumes, or an empty map. */
   public Map<String, String> manifest() {
     return ResumedRun.manifest(settings(), HadoopConf.of(SparkContext.getOrCreate()));

@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,6 +95,16 @@ public record Layout(
   /** Returns the number of replicas that need an executor, which is 0 for workers. */
   public int numReplicas() {
     return replicas == null ? 0 : replicas.count().value();
+  }
+
+  /** Returns each worker's share of the shuffled rows. */
+  public int[] shares() {
+    int count = workers.value();
+    return IntStream.range(0, count)
+        .map(
+            worker ->
+                replicas == null ? 1 : replicas.shares().get(worker / (count / numTrainers())))
+        .toArray();
   }
 
   /** Returns true if a measured link between the executors can change this layout. */

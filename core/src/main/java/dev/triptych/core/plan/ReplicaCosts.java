@@ -3,6 +3,7 @@ package dev.triptych.core.plan;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.kernel.FactorTable;
 import dev.triptych.core.training.ModelReplica;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -272,12 +273,19 @@ public record ReplicaCosts(
 
   /** Returns the time for the progress that one replica makes in an epoch. */
   double epoch(int numReplicas) {
+    return epoch(numReplicas, ExecutorSpeeds.EQUAL);
+  }
+
+  /** The same if the replicas work in proportion to these speeds. */
+  double epoch(int numReplicas, ExecutorSpeeds speeds) {
+    double meanSpeed =
+        Arrays.stream(speeds.ofReplicas(numReplicas, resources.numExecutors())).average().orElse(1);
     int cores = cores(numReplicas);
     double doublings = Math.log(numReplicas) / Math.log(2);
     return (1
             + EPOCHS_PER_DOUBLING * Math.min(2, doublings)
             + EPOCHS_WITH_MOMENTUM * Math.max(0, doublings - 2))
-        * (computing(numReplicas, cores)
+        * (computing(numReplicas, cores) / meanSpeed
             + Math.max(affordableExchanges(numReplicas, cores), requiredExchanges(numReplicas))
                 * exchange(numReplicas)
             + (spreadsServers(numReplicas) ? SPREAD_OVERHEAD : 0)

@@ -16,6 +16,7 @@ import java.math.MathContext;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -268,7 +269,11 @@ public record ReplicaPlan(
                             "; the cores average their copies every %,d %s",
                             fusedSteps, fusedSteps == 1 ? "step" : "steps")),
                 "the model is small beside its rows"));
-    return fusedSteps > 0 ? lines : lines.subList(0, 2);
+    Resources resources = replicas.costs().resources();
+    return Stream.concat(
+            lines.stream().limit(fusedSteps > 0 ? 3 : 2),
+            resources.speeds().lines(replicas.shares(), resources.numExecutors()).stream())
+        .toList();
   }
 
   /** Returns the payload that all processes together send in an epoch of training. */

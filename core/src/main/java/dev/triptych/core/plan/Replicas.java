@@ -5,7 +5,9 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -13,10 +15,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * How many copies of the model train, and on how many cores each.
  *
- * @param workers the shares of the rows, of which each replica has at least one per core
+ * @param workers the parts of the rows, of which each replica has at least one per core
+ * @param shares of the rows, by replica; all are 1 unless an executor is slow
  */
 public record Replicas(
-    Choice<Integer> count, Choice<Integer> cores, Choice<Integer> workers, ReplicaCosts costs) {
+    Choice<Integer> count,
+    Choice<Integer> cores,
+    Choice<Integer> workers,
+    List<Integer> shares,
+    ReplicaCosts costs) {
 
   /** The time that measuring the link and the messages takes. */
   private static final double MEASURING_NANOS = 1e9;
@@ -70,7 +77,22 @@ public record Replicas(
         request.isTimed() && slots > cores.value()
             ? new Choice<>(count.value() * (int) slots, "full passes use every task slot")
             : new Choice<>(count.value() * cores.value(), "the cores of the replicas"),
+        shares(request, count.value(), cores.value(), costs),
         costs);
+  }
+
+  private static List<Integer> shares(Request request, int count, int cores, ReplicaCosts costs) {
+    List<Integer> shares = speeds(request, costs).shares(count, costs.resources().numExecutors());
+    return cores * shares.stream().mapToLong(share -> share).sum() <= costs.numRows()
+        ? shares
+        : Collections.nCopies(count, 1);
+  }
+
+  /** Returns the speeds that may change the result. Any run prefers the fast executors. */
+  private static ExecutorSpeeds speeds(Request request, ReplicaCosts costs) {
+    return request.has(Request.Option.BALANCED_LOAD) && !request.isTimed()
+        ? costs.resources().speeds()
+        : ExecutorSpeeds.EQUAL;
   }
 
   /**
@@ -139,11 +161,12 @@ public record Replicas(
                 costs.numRows(),
                 family.isAdaptiveGossip() || (family.usesServers() && resources.isLocal()) ? 2 : 1);
     int most = (int) Math.max(least, Math.min(resources.numExecutors(), costs.numRows()));
-    int best = fastest(least, most, costs);
+    ExecutorSpeeds speeds = speeds(request, costs);
+    int best = fastest(least, most, costs, speeds);
     int holdingRows = Math.min(most, costs.executorsForRows());
     if (best < holdingRows) {
       return new Choice<>(
-          fastest(holdingRows, most, costs),
+          fastest(holdingRows, most, costs, speeds),
           "the rows need the memory of "
               + (holdingRows == most ? "all" : holdingRows)
               + " executors");
@@ -157,10 +180,10 @@ public record Replicas(
                 : "more would cost more time than they save");
   }
 
-  private static int fastest(int least, int most, ReplicaCosts costs) {
+  private static int fastest(int least, int most, ReplicaCosts costs, ExecutorSpeeds speeds) {
     return IntStream.rangeClosed(least, most)
         .boxed()
-        .min(Comparator.comparingDouble(costs::epoch))
+        .min(Comparator.comparingDouble(count -> costs.epoch(count, speeds)))
         .orElseThrow();
   }
 
@@ -180,7 +203,7 @@ public record Replicas(
   /** Returns the same replicas for another run on their rows, or null if that cannot use them. */
   @Nullable Replicas inRun(Request request) {
     return request.suitsReplicas() && Objects.requireNonNull(request.replicas()).conflict() == null
-        ? new Replicas(count, cores, workers, costs.inMode(request.method().family()))
+        ? new Replicas(count, cores, workers, shares, costs.inMode(request.method().family()))
         : null;
   }
 }

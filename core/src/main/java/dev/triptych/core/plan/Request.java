@@ -55,7 +55,9 @@ public record Request(
     /** Gossip nodes may send float32 values. */
     ROUNDED_MESSAGES,
     /** Fast workers do not take over the rows of slow ones. */
-    PINNED_ROWS
+    PINNED_ROWS,
+    /** The run need not be repeatable, so its executors get rows in proportion to their speed. */
+    BALANCED_LOAD
   }
 
   /** How to step; a batch size of 0 stands for all rows. */

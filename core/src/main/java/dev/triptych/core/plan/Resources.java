@@ -7,6 +7,7 @@ package dev.triptych.core.plan;
  * @param numSlots tasks that run at the same time
  * @param linkBytesPerSecond between two executors, in each direction
  * @param maxResultBytes of one job
+ * @param speeds as reading the input has shown them
  */
 public record Resources(
     boolean isLocal,
@@ -18,7 +19,8 @@ public record Resources(
     long executorHeapBytes,
     double linkBytesPerSecond,
     long maxResultBytes,
-    boolean isLinkMeasured) {
+    boolean isLinkMeasured,
+    ExecutorSpeeds speeds) {
   /** 1 Gbit/s. Assuming too slow a link costs little, and too fast a link much. */
   public static final double DEFAULT_LINK = 1.25e8;
 
@@ -35,7 +37,8 @@ public record Resources(
         ample,
         linkBytesPerSecond,
         ample,
-        false);
+        false,
+        ExecutorSpeeds.EQUAL);
   }
 
   /** Rounds the speed to 0.3, 1, 3, 10 Gbit/s and so on, so that noise seldom changes a plan. */
@@ -53,7 +56,8 @@ public record Resources(
         executorHeapBytes,
         gigabits / 8e-9,
         maxResultBytes,
-        true);
+        true,
+        speeds);
   }
 
   /** Returns true if this many weight vectors fit in a share of the driver's heap. */

@@ -29,6 +29,7 @@ final class Machines {
         executorHeapBytes,
         linkBytesPerSecond,
         1L << 30,
-        false);
+        false,
+        ExecutorSpeeds.EQUAL);
   }
 }

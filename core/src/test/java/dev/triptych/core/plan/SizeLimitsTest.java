@@ -25,7 +25,8 @@ class SizeLimitsTest {
         executorMegabytes << 20,
         1e9,
         resultMegabytes << 20,
-        false);
+        false,
+        ExecutorSpeeds.EQUAL);
   }
 
   @ParameterizedTest

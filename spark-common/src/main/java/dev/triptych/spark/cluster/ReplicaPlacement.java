@@ -1,18 +1,26 @@
 package dev.triptych.spark.cluster;
 
+import dev.triptych.core.plan.ExecutorSpeeds;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.rdd.Placement;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.api.java.JavaRDD;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The executors of the fit on this thread. Concurrent fits spread over the cluster. Successive fits
- * return to the same executors, whose code is already compiled, so one's time predicts the next.
+ * The executors of the fit on this thread, which are the fastest. Among equally fast ones,
+ * concurrent fits spread over the cluster. Successive fits return to the same executors, whose code
+ * is already compiled, so one's time predicts the next.
  */
 public final class ReplicaPlacement implements AutoCloseable {
   private static final Map<Thread, List<String>> RUNNING = new HashMap<>();
@@ -27,26 +35,64 @@ public final class ReplicaPlacement implements AutoCloseable {
   }
 
   /**
-   * Returns the same RDD, with an equal run of consecutive partitions on each replica's executor.
-   *
-   * @param count 0 to leave the placement to Spark
+   * Returns the same RDD, with each replica's share of consecutive partitions on its executor.
+   * Without replicas, the placement is left to Spark.
    */
-  public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, int count) {
+  public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, @Nullable Replicas replicas) {
+    Map<String, String> locations = TaskSlots.executors(rdd.context());
+    if (replicas == null || locations.isEmpty()) {
+      return rdd;
+    }
+    List<Integer> shares = replicas.shares();
     List<String> executors =
-        count == 0 ? List.of() : choose(TaskSlots.executors(rdd.context()).values(), count);
+        choose(locations.keySet(), shares.size(), replicas.costs().resources().speeds());
+    List<String> byShare = new ArrayList<>();
+    for (int replica = 0; replica < shares.size(); replica++) {
+      String executor = executors.get(replica % executors.size());
+      byShare.addAll(Collections.nCopies(shares.get(replica), locations.get(executor)));
+    }
     int length = rdd.getNumPartitions();
-    return executors.isEmpty()
-        ? rdd
-        : Placement.preferring(
-            rdd,
-            IntStream.range(0, length)
-                .mapToObj(
-                    p -> executors.get((int) (((long) p * count / length) % executors.size())))
-                .toList());
+    return Placement.preferring(
+        rdd,
+        IntStream.range(0, length)
+            .mapToObj(p -> byShare.get((int) ((long) p * byShare.size() / length)))
+            .toList());
   }
 
-  /** Returns at most {@code count} executors: those that this fit has, then the least used. */
-  static List<String> choose(Collection<String> executors, int count) {
+  /**
+   * Returns a view of cached partitions, in which other executors fetch those that a slow one has
+   * beyond the share that suits its speed.
+   */
+  public static <T> JavaRDD<T> balanced(JavaRDD<T> cached, ExecutorSpeeds speeds) {
+    Map<String, String> locations = TaskSlots.executors(cached.context());
+    if (speeds.slow().isEmpty() || locations.isEmpty()) {
+      return cached;
+    }
+    List<String> holders = Placement.locations(cached);
+    double usualShare = holders.size() / locations.keySet().stream().mapToDouble(speeds::of).sum();
+    Map<String, Integer> numTasks = new TreeMap<>();
+    locations.keySet().forEach(id -> numTasks.put(id, Collections.frequency(holders, id)));
+    ToDoubleFunction<String> timeWithOneMore =
+        id -> (numTasks.getOrDefault(id, 0) + 1) / speeds.of(id);
+    List<String> preferred = new ArrayList<>();
+    for (String holder : holders) {
+      String id = holder;
+      if (!locations.containsKey(id)
+          || (speeds.of(id) < 1 && numTasks.getOrDefault(id, 0) > usualShare * speeds.of(id))) {
+        numTasks.computeIfPresent(id, (key, count) -> count - 1);
+        id = Collections.min(numTasks.keySet(), Comparator.comparingDouble(timeWithOneMore));
+        numTasks.merge(id, 1, Integer::sum);
+      }
+      preferred.add(locations.get(id));
+    }
+    return Placement.preferring(cached, preferred);
+  }
+
+  /**
+   * Returns the IDs of at most {@code count} executors: the fastest, among them those that this fit
+   * has, then the least used.
+   */
+  static List<String> choose(Collection<String> executors, int count, ExecutorSpeeds speeds) {
     synchronized (RUNNING) {
       List<String> own = RUNNING.getOrDefault(Thread.currentThread(), new ArrayList<>());
       Map<String, Integer> numFits = new HashMap<>();
@@ -54,15 +100,17 @@ public final class ReplicaPlacement implements AutoCloseable {
           .values()
           .forEach(taken -> taken.forEach(each -> numFits.merge(each, 1, Integer::sum)));
       own.retainAll(executors);
-      own.addAll(
+      List<String> chosen =
           executors.stream()
-              .filter(each -> !own.contains(each))
               .sorted(
-                  Comparator.comparing((String each) -> numFits.getOrDefault(each, 0))
+                  Comparator.comparingDouble((String each) -> -speeds.of(each))
+                      .thenComparing(each -> own.contains(each) ? own.indexOf(each) : own.size())
+                      .thenComparing(each -> numFits.getOrDefault(each, 0))
                       .thenComparing(Comparator.naturalOrder()))
-              .limit(Math.max(0, count - own.size()))
-              .toList());
-      return own.stream().limit(count).toList();
+              .limit(count)
+              .toList();
+      own.addAll(ListUtils.removeAll(chosen, own));
+      return chosen;
     }
   }
 

@@ -2,6 +2,7 @@ package dev.triptych.spark.cluster;
 
 import static dev.triptych.core.InvalidInputException.require;
 
+import dev.triptych.core.plan.ExecutorSpeeds;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.spark.rdd.Placement;
 import java.time.Duration;
@@ -147,6 +148,11 @@ public final class TaskSlots {
 
   /** Describes the cluster to the planner. */
   public static Resources resources(SparkContext spark, int numSlots) {
+    return resources(spark, numSlots, ExecutorSpeeds.EQUAL);
+  }
+
+  /** The same after reading the input. */
+  public static Resources resources(SparkContext spark, int numSlots, ExecutorSpeeds speeds) {
     SlotCount slots = SlotCount.of(spark);
     int numExecutors = Math.max(1, slots.executors().size());
     long heap = Runtime.getRuntime().maxMemory();
@@ -167,7 +173,8 @@ public final class TaskSlots {
         spark.isLocal() ? heap : (long) spark.executorMemory() << 20,
         gigabits / 8e-9,
         Collect.maxResultBytes(spark),
-        false);
+        false,
+        speeds);
   }
 
   /**

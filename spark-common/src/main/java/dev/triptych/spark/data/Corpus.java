@@ -62,7 +62,7 @@ public final class Corpus implements AutoCloseable {
   }
 
   private static JavaRDD<TokenChunk> chunks(Dataset<Row> table) {
-    return VectorRows.withoutTinyTasks(table, InternalRows.of(table)).mapPartitions(Corpus::chunks);
+    return InputTasks.of(table, InternalRows.of(table), false).mapPartitions(Corpus::chunks);
   }
 
   private static Iterator<TokenChunk> chunks(Iterator<InternalRow> rows) {
@@ -110,7 +110,7 @@ public final class Corpus implements AutoCloseable {
 
   /** Assigns the sentences to the replicas that the planner chooses. */
   public TrainingData assign(Request request, SkipGram model, long seed) {
-    Resources resources = resources();
+    Resources resources = TaskSlots.resources(spark, spark.defaultParallelism(), rows.speeds);
     EncodedRows encoded =
         EncodedRows.of(
             rows,

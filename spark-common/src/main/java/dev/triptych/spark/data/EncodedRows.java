@@ -22,6 +22,7 @@ import java.nio.LongBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
@@ -178,7 +179,7 @@ public final class EncodedRows implements AutoCloseable {
   public Layout layout(
       Request request, int weightsPerFeature, boolean hasStragglers, int numSlots) {
     Layout.Input input = input(weightsPerFeature, hasStragglers || !options.isIid());
-    Resources resources = TaskSlots.resources(packed.cached.context(), numSlots);
+    Resources resources = TaskSlots.resources(packed.cached.context(), numSlots, packed.speeds);
     Layout first = Planner.layout(request, input, resources);
     if (first.dependsOnNetwork()) {
       resources = LinkProbe.measured(packed.cached.context(), resources);
@@ -276,7 +277,11 @@ public final class EncodedRows implements AutoCloseable {
         numRows,
         numWorkers);
     return WorkerShuffle.of(
-            packed.index, numWorkers, options.isIid(), numFeatures(), encoding.isDense)
+            packed.index,
+            IntStream.of(layout.shares()).sum(),
+            options.isIid(),
+            numFeatures(),
+            encoding.isDense)
         .apply(packed, options, encoding.transform, layout)
         .needingCache(
             encoding.isDense ? Double.BYTES * numRows * numFeatures() : packed.numBytes());

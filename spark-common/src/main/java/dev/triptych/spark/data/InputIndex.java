@@ -49,7 +49,12 @@ record InputIndex(
    * @throws InvalidInputException for the first bad record, or if there are no rows
    */
   static InputIndex of(Input input, boolean byLabel) {
-    InputIndex index = ReadFailure.unwrapped(() -> scan(input.blocks(), byLabel, null));
+    return of(input, input.blocks(), byLabel);
+  }
+
+  /** The same through a view of the input's blocks. */
+  static InputIndex of(Input input, JavaRDD<InputBlock> blocks, boolean byLabel) {
+    InputIndex index = ReadFailure.unwrapped(() -> scan(blocks, byLabel, null));
     requireGood(input, index.ordered);
     return index;
   }

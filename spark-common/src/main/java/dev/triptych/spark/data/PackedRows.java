@@ -3,13 +3,14 @@ package dev.triptych.spark.data;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.plan.ExecutorSpeeds;
+import dev.triptych.spark.cluster.ReadingTimes;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.rdd.Placement;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.function.Function;
 import org.apache.spark.rdd.DeterministicLevel;
@@ -28,6 +29,7 @@ public final class PackedRows implements AutoCloseable {
   final String name;
   final JavaRDD<InputBlock> cached;
   final InputIndex index;
+  final ExecutorSpeeds speeds;
   final int aggregationDepth;
 
   /** What fits on these rows have prepared, for each other. */
@@ -36,15 +38,23 @@ public final class PackedRows implements AutoCloseable {
   final boolean ownsCache;
   private final @Nullable RowSummary summary;
 
+  private interface Scan {
+    InputIndex of(JavaRDD<InputBlock> blocks);
+  }
+
   private PackedRows(
       String name,
       JavaRDD<InputBlock> blocks,
-      Supplier<InputIndex> scan,
+      Scan scan,
       @Nullable RowSummary summary,
       int aggregationDepth) {
     this.name = name;
     this.cached = blocks.setName("input rows").persist(StorageLevel.MEMORY_AND_DISK());
-    this.index = Caching.fill(blocks.rdd(), scan);
+    ReadingTimes times = new ReadingTimes(blocks.context());
+    JavaRDD<InputBlock> timed =
+        times.timed(blocks, block -> block.rows.numStored() + block.rows.numRows());
+    this.index = Caching.fill(blocks.rdd(), () -> scan.of(timed));
+    this.speeds = times.speeds();
     this.summary = summary;
     this.aggregationDepth = aggregationDepth;
     this.copies = new PreparedCache();
@@ -55,6 +65,7 @@ public final class PackedRows implements AutoCloseable {
     this.name = owner.name;
     this.cached = owner.cached;
     this.index = owner.index;
+    this.speeds = owner.speeds;
     this.summary = owner.summary;
     this.aggregationDepth = owner.aggregationDepth;
     this.copies = owner.copies;
@@ -66,7 +77,7 @@ public final class PackedRows implements AutoCloseable {
     return new PackedRows(
         input.name(),
         input.blocks(),
-        () -> InputIndex.of(input, byLabel),
+        blocks -> InputIndex.of(input, blocks, byLabel),
         null,
         TreeReduction.DEFAULT_DEPTH);
   }
@@ -75,7 +86,7 @@ public final class PackedRows implements AutoCloseable {
   static PackedRows read(
       JavaRDD<InputBlock> blocks, @Nullable RowSummary summary, int aggregationDepth) {
     return new PackedRows(
-        "data", blocks, () -> InputIndex.scan(blocks, false, summary), summary, aggregationDepth);
+        "data", blocks, timed -> InputIndex.scan(timed, false, summary), summary, aggregationDepth);
   }
 
   /**
@@ -84,10 +95,11 @@ public final class PackedRows implements AutoCloseable {
    * feature.
    *
    * @param largestClass infinite if the labels are numbers
+   * @param balancesLoad see {@link InputTasks#of}
    */
   public static PackedRows ofVectors(
-      Dataset<Row> table, double largestClass, int aggregationDepth) {
-    JavaRDD<InputBlock> blocks = VectorRows.blocks(table, largestClass);
+      Dataset<Row> table, double largestClass, int aggregationDepth, boolean balancesLoad) {
+    JavaRDD<InputBlock> blocks = VectorRows.blocks(table, largestClass, balancesLoad);
     return read(
         blocks,
         RowSummary.ofInput(Double.isFinite(largestClass), blocks.getNumPartitions()),

@@ -29,7 +29,7 @@ public final class RatingMatrix implements AutoCloseable {
   private static final long RATINGS_PER_BLOCK = 1 << 19;
 
   private final RatingTable table;
-  private final int numWorkers;
+  private final int numShares;
   private final Layout layout;
   private final Broadcast<IdIndex[]> indexes;
   private final JavaRDD<ExampleBlock> byUser;
@@ -39,7 +39,7 @@ public final class RatingMatrix implements AutoCloseable {
   public RatingMatrix(RatingTable table, Layout layout, long seed) {
     this.table = table;
     this.layout = layout;
-    this.numWorkers = layout.workers().value();
+    this.numShares = IntStream.of(layout.shares()).sum();
     // Never destroyed, because lost blocks are computed again from it.
     indexes =
         JavaSparkContext.fromSparkContext(table.triples.context())
@@ -95,11 +95,11 @@ public final class RatingMatrix implements AutoCloseable {
     return byItem;
   }
 
-  /** Each worker gets the same number of blocks, if there are enough rows. */
+  /** Each share of a worker has the same number of blocks, if there are enough rows. */
   private EvenRanges blocks(int numRows) {
-    long wanted = (table.numRatings() - 1) / (numWorkers * RATINGS_PER_BLOCK) + 1;
-    long perWorker = Math.max(1, Math.min(wanted, numRows / numWorkers));
-    return new EvenRanges(numRows, (int) Math.min(numRows, perWorker * numWorkers));
+    long wanted = (table.numRatings() - 1) / (numShares * RATINGS_PER_BLOCK) + 1;
+    long perShare = Math.max(1, Math.min(wanted, numRows / numShares));
+    return new EvenRanges(numRows, (int) Math.min(numRows, perShare * numShares));
   }
 
   private JavaRDD<ExampleBlock> shuffle(RatingTable source, int side) {
@@ -109,8 +109,7 @@ public final class RatingMatrix implements AutoCloseable {
     boolean knowsAll = source == table;
     // The hash of an Integer is its value, so partition b receives block b.
     JavaRDD<ExampleBlock> rows =
-        source
-            .triples
+        ReplicaPlacement.balanced(source.triples, source.speeds())
             .flatMapToPair(chunk -> cut(chunk, numbers.value(), side, blocks, knowsAll))
             .partitionBy(new HashPartitioner(blocks.count()))
             .values()
@@ -124,7 +123,7 @@ public final class RatingMatrix implements AutoCloseable {
                                 IteratorUtils.toList(pieces)))
                         .iterator(),
                 true);
-    return ReplicaPlacement.placed(rows, layout.numReplicas());
+    return ReplicaPlacement.placed(rows, layout.replicas());
   }
 
   /** Joins the same users' training and held-out ratings; see {@link RatingRows#withContext}. */
@@ -169,8 +168,13 @@ public final class RatingMatrix implements AutoCloseable {
    * then caches its blocks.
    */
   public JavaRDD<ExampleBlock> byWorker(JavaRDD<ExampleBlock> view) {
-    int count = view.getNumPartitions();
-    return GroupedRdd.concat(view, GroupedRdd.consecutive(count, Math.max(1, count / numWorkers)));
+    return GroupedRdd.concat(view, groups(view.getNumPartitions()));
+  }
+
+  private int[][] groups(int numBlocks) {
+    return numBlocks < numShares
+        ? GroupedRdd.consecutive(numBlocks, 1)
+        : GroupedRdd.consecutive(layout.shares(), numBlocks / numShares);
   }
 
   /** Assigns the blocks of {@link #byUser()} to as many workers as this matrix was made for. */
@@ -179,7 +183,7 @@ public final class RatingMatrix implements AutoCloseable {
     BlockLayout assigned =
         new BlockLayout(
             BlockLayout.Kind.CONSECUTIVE,
-            GroupedRdd.consecutive(blocks.count(), blocks.count() / numWorkers),
+            groups(blocks.count()),
             IntStream.range(0, blocks.count()).mapToLong(blocks::size).toArray(),
             TreeReduction.DEFAULT_DEPTH);
     return TrainingData.of(

@@ -1,6 +1,8 @@
 package dev.triptych.spark.data;
 
 import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.core.plan.ExecutorSpeeds;
+import dev.triptych.spark.cluster.ReadingTimes;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.read.InternalRows;
@@ -35,10 +37,12 @@ public final class RatingTable implements AutoCloseable {
   final JavaRDD<int[]> triples;
 
   final Summary summary;
+  private final ExecutorSpeeds speeds;
   private final JavaRDD<int[]> cached;
 
-  private RatingTable(JavaRDD<int[]> cached, Summary summary) {
+  private RatingTable(JavaRDD<int[]> cached, Summary summary, ExecutorSpeeds speeds) {
     this.cached = cached;
+    this.speeds = speeds;
     this.triples =
         Checksum.verified(cached, summary.checksums.stream().mapToLong(sum -> sum).toArray());
     this.summary = summary;
@@ -46,13 +50,18 @@ public final class RatingTable implements AutoCloseable {
 
   /** Reads the numeric columns user, item and rating, in this order; a Spark job. */
   public static RatingTable read(Dataset<Row> table) {
+    return read(table, false);
+  }
+
+  /** The same in tasks that may be small; see {@link InputTasks#of}. */
+  public static RatingTable read(Dataset<Row> table, boolean balancesLoad) {
     Dataset<Row> doubles =
         table.select(
             Arrays.stream(table.columns())
                 .map(name -> functions.col(name).cast("double"))
                 .toArray(Column[]::new));
     return of(
-        VectorRows.withoutTinyTasks(doubles, InternalRows.of(doubles))
+        InputTasks.of(doubles, InternalRows.of(doubles), balancesLoad)
             .mapPartitions(
                 rows -> IteratorUtils.transformedIterator(rows, first -> chunk(first, rows))));
   }
@@ -61,16 +70,20 @@ public final class RatingTable implements AutoCloseable {
   static RatingTable of(JavaRDD<int[]> chunks) {
     JavaRDD<int[]> triples =
         chunks.setName("input ratings").persist(StorageLevel.MEMORY_AND_DISK());
-    JavaRDD<Summary> parts = triples.mapPartitions(part -> List.of(new Summary(part)).iterator());
-    return new RatingTable(
-        triples,
+    ReadingTimes times = new ReadingTimes(triples.context());
+    JavaRDD<Summary> parts =
+        times
+            .timed(triples, chunk -> chunk.length)
+            .mapPartitions(part -> List.of(new Summary(part)).iterator());
+    Summary summary =
         Caching.fill(
             triples.rdd(),
             () ->
                 parts.getNumPartitions() == 0
                     ? new Summary(Collections.emptyIterator())
                     : TreeReduction.reduce(
-                        parts, Summary::merge, 1 << 20, TreeReduction.DEFAULT_DEPTH)));
+                        parts, Summary::merge, 1 << 20, TreeReduction.DEFAULT_DEPTH));
+    return new RatingTable(triples, summary, times.speeds());
   }
 
   /** Stores an invalid row as a rating that is NaN, so that no task fails. */
@@ -204,6 +217,11 @@ public final class RatingTable implements AutoCloseable {
       max = Math.max(max, other.max);
       return this;
     }
+  }
+
+  /** Returns what reading the ratings has shown about the executors. */
+  public ExecutorSpeeds speeds() {
+    return speeds;
   }
 
   /** Returns the context that holds the ratings. */

@@ -4,7 +4,6 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.spark.read.InternalRows;
-import java.math.BigInteger;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -14,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses the rows of an estimator: label, weight and feature vector, with MLlib's rules. */
 final class VectorRows implements InputBlocks.RecordParser {
-  private static final BigInteger SMALL_TABLE_BYTES = BigInteger.valueOf(16L << 20);
-  private static final int LOCAL_TASKS_PER_CORE = 4;
 
   private final double largestClass;
 
@@ -28,31 +25,9 @@ final class VectorRows implements InputBlocks.RecordParser {
   }
 
   /** Packs a table of these three columns and an optional offset; runs no job. */
-  static JavaRDD<InputBlock> blocks(Dataset<Row> table, double largestClass) {
-    return withoutTinyTasks(table, InternalRows.withVectorViews(table))
+  static JavaRDD<InputBlock> blocks(Dataset<Row> table, double largestClass, boolean balancesLoad) {
+    return InputTasks.of(table, InternalRows.withVectorViews(table), balancesLoad)
         .mapPartitions(rows -> new InputBlocks(rows, () -> new VectorRows(largestClass), false));
-  }
-
-  /**
-   * On a cluster, large input keeps its partitions: pending tasks make dynamic allocation scale up.
-   */
-  static JavaRDD<InternalRow> withoutTinyTasks(Dataset<Row> table, JavaRDD<InternalRow> rows) {
-    int cores = rows.context().defaultParallelism();
-    if (rows.getNumPartitions() <= cores) {
-      return rows;
-    }
-    if (table
-                .queryExecution()
-                .optimizedPlan()
-                .stats()
-                .sizeInBytes()
-                .bigInteger()
-                .compareTo(SMALL_TABLE_BYTES)
-            < 0
-        && !rows.context().conf().getBoolean("spark.dynamicAllocation.enabled", false)) {
-      return rows.coalesce(cores);
-    }
-    return rows.context().isLocal() ? rows.coalesce(LOCAL_TASKS_PER_CORE * cores) : rows;
   }
 
   @Override

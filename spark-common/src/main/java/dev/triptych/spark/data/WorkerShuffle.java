@@ -23,7 +23,8 @@ import scala.Tuple2;
  * Moves every row to its position on a worker. Each shuffle partition becomes one block, so no task
  * holds more than a few blocks, and Spark can spill and read each of them separately.
  *
- * @param workers the positions of each worker
+ * @param workers the positions of each worker. One with several {@link Layout#shares} counts as so
+ *     many
  * @param interleaves whether consecutive positions go to different blocks, so that each block is a
  *     sample of a worker whose rows are sorted by label
  */
@@ -96,12 +97,16 @@ record WorkerShuffle(
     JavaRDD<ExampleBlock> blocks =
         layout.shufflesInMemory()
             ? InMemoryShuffle.apply(rows.cached, rows.index, this, options.seed(), transform)
-            : throughFiles(rows.cached, rows.index, options, transform);
+            : throughFiles(
+                ReplicaPlacement.balanced(rows.cached, rows.speeds),
+                rows.index,
+                options,
+                transform);
     return new WorkerBlocks(
-        ReplicaPlacement.placed(blocks, layout.numReplicas()),
+        ReplicaPlacement.placed(blocks, layout.replicas()),
         new BlockLayout(
             interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
-            GroupedRdd.consecutive(numBlocks(), blocksPerWorker),
+            GroupedRdd.consecutive(layout.shares(), blocksPerWorker),
             IntStream.range(0, numBlocks()).mapToLong(this::numRows).toArray(),
             rows.aggregationDepth),
         rows.storage());

@@ -91,6 +91,15 @@ public class GroupedRdd<T, U> extends RDD<U> {
         .toArray(int[][]::new);
   }
 
+  /** Cuts the partitions into consecutive groups of {@code size} times each share. */
+  public static int[][] consecutive(int[] shares, int size) {
+    int[][] groups = new int[shares.length][];
+    for (int g = 0, first = 0; g < groups.length; first += groups[g++].length) {
+      groups[g] = IntStream.range(first, first + size * shares[g]).toArray();
+    }
+    return groups;
+  }
+
   @Override
   public Partition[] getPartitions() {
     Partition[] all = parent.partitions();

@@ -2,6 +2,7 @@ package dev.triptych.spark.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.core.plan.ExecutorSpeeds;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,7 @@ class ReplicaPlacementTest {
         new FutureTask<>(
             () -> {
               try (var unused = new ReplicaPlacement()) {
-                return ReplicaPlacement.choose(EXECUTORS, count);
+                return ReplicaPlacement.choose(EXECUTORS, count, ExecutorSpeeds.EQUAL);
               }
             });
     new Thread(fit).start();
@@ -30,9 +31,19 @@ class ReplicaPlacementTest {
   }
 
   @Test
+  void aSlowExecutorComesLastEvenIfTheFitHasIt() {
+    ExecutorSpeeds speeds =
+        new ExecutorSpeeds(List.of(new ExecutorSpeeds.Executor("a", "host", 0.3)));
+    try (var unused = new ReplicaPlacement()) {
+      ReplicaPlacement.choose(EXECUTORS, 1, ExecutorSpeeds.EQUAL);
+      assertThat(ReplicaPlacement.choose(EXECUTORS, 3, speeds)).containsExactly("b", "c", "a");
+    }
+  }
+
+  @Test
   void concurrentFitsSpread() throws Exception {
     try (var unused = new ReplicaPlacement()) {
-      ReplicaPlacement.choose(EXECUTORS, 2);
+      ReplicaPlacement.choose(EXECUTORS, 2, ExecutorSpeeds.EQUAL);
       new ReplicaPlacement().close();
       assertThat(ofAnotherFit(2)).containsExactly("c", "a");
     }
@@ -41,9 +52,11 @@ class ReplicaPlacementTest {
   @Test
   void aFitKeepsItsExecutorsWhileTheyLive() {
     try (var unused = new ReplicaPlacement()) {
-      assertThat(ReplicaPlacement.choose(List.of("b", "c"), 1)).containsExactly("b");
-      assertThat(ReplicaPlacement.choose(EXECUTORS, 1)).containsExactly("b");
-      assertThat(ReplicaPlacement.choose(List.of("c"), 1)).containsExactly("c");
+      assertThat(ReplicaPlacement.choose(List.of("b", "c"), 1, ExecutorSpeeds.EQUAL))
+          .containsExactly("b");
+      assertThat(ReplicaPlacement.choose(EXECUTORS, 1, ExecutorSpeeds.EQUAL)).containsExactly("b");
+      assertThat(ReplicaPlacement.choose(List.of("c"), 1, ExecutorSpeeds.EQUAL))
+          .containsExactly("c");
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.triptych.core.plan.Layout;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.spark.data.RatingMatrix;
 import dev.triptych.spark.data.RatingTable;
+import java.nio.IntBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,7 +16,7 @@ import org.apache.spark.sql.Row;
  * cached until the creator and every caller of {@link #of} have closed this. Thread-safe.
  */
 final class RatingCache implements AutoCloseable {
-  private record Key(RatingTable table, int numWorkers, int numTrainers, long seed) {}
+  private record Key(RatingTable table, IntBuffer shares, int numTrainers, long seed) {}
 
   private final Map<Dataset<Row>, RatingTable> tables = new HashMap<>();
   private final Map<Key, RatingMatrix> matrices = new HashMap<>();
@@ -36,20 +37,20 @@ final class RatingCache implements AutoCloseable {
   }
 
   /** Returns the table of the columns user, item and rating; a Spark job unless it is cached. */
-  synchronized RatingTable table(Dataset<Row> rows) {
+  synchronized RatingTable table(Dataset<Row> rows, boolean balancesLoad) {
     for (Map.Entry<Dataset<Row>, RatingTable> known : tables.entrySet()) {
       if (known.getKey().sameSemantics(rows)) {
         return known.getValue();
       }
     }
-    RatingTable table = RatingTable.read(rows);
+    RatingTable table = RatingTable.read(rows, balancesLoad);
     tables.put(rows, table);
     return table;
   }
 
   synchronized RatingMatrix matrix(RatingTable table, Layout layout, long seed) {
     return matrices.computeIfAbsent(
-        new Key(table, layout.workers().value(), layout.numTrainers(), seed),
+        new Key(table, IntBuffer.wrap(layout.shares()), layout.numTrainers(), seed),
         unused -> new RatingMatrix(table, layout, seed));
   }
 

@@ -287,7 +287,7 @@ final class RatingFits implements AutoCloseable {
   }
 
   private RatingTable read(Dataset<?> rows) {
-    RatingTable table = cache().table(als.ratings(rows));
+    RatingTable table = cache().table(als.ratings(rows), training.balancesLoad());
     if (!table.isValid()) {
       reportInvalid(als, dataset);
       throw new InvalidInputException(

@@ -123,7 +123,8 @@ public final class RatingProblem implements TrainingProblem.OwnSolver, AutoClose
     this.cache = cache;
     biases = als.chooseBiases(manifest, table.numItems(), usualBiases);
     unit = als.unit(table.min(), table.max(), table.standardDeviation(), manifest);
-    resources = TaskSlots.resources(table.context(), table.context().defaultParallelism());
+    resources =
+        TaskSlots.resources(table.context(), table.context().defaultParallelism(), table.speeds());
     keepsUsers =
         RatingsPlan.keepsUsers(
             table.numUsers(), table.numItems(), als.getRank(), initial != null, resources);

@@ -119,6 +119,9 @@ public abstract sealed class ModeRunner permits SyncRunner, AsyncRunner, GossipR
     if (settings.get(Keys.PIN_ROWS)) {
       all.add(Request.Option.PINNED_ROWS);
     }
+    if (balancesLoad()) {
+      all.add(Request.Option.BALANCED_LOAD);
+    }
     Aggregation aggregation = settings.find(Keys.AGGREGATION);
     return new Request(
         all,
@@ -137,6 +140,17 @@ public abstract sealed class ModeRunner permits SyncRunner, AsyncRunner, GossipR
         generalization,
         replicas,
         minWorkers);
+  }
+
+  /**
+   * Returns true if the speeds of the executors may decide which rows each gets. A checkpoint needs
+   * the same rows when it is resumed.
+   */
+  public boolean balancesLoad() {
+    return method().family() == Method.Family.SERVER
+        && !settings.get(Keys.PIN_ROWS)
+        && !settings.isSet(Keys.CHECKPOINT_DIR)
+        && !settings.isSet(Keys.RESUME);
   }
 
   private @Nullable Choice<Boolean> refinement() {
