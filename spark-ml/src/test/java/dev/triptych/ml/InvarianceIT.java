@@ -14,6 +14,7 @@ import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.regression.LinearRegression;
 import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
@@ -21,10 +22,15 @@ import java.util.Random;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.PredictionModel;
 import org.apache.spark.ml.classification.ClassificationModel;
+import org.apache.spark.ml.linalg.SQLDataTypes;
 import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.recommendation.ALSModel;
+import org.apache.spark.ml.regression.FMRegressionModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.RowFactory;
+import org.apache.spark.sql.types.StructType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -194,5 +200,26 @@ class InvarianceIT {
             .first()
             .getDouble(0);
     assertThat(rmse / unit).isLessThan(0.05);
+  }
+
+  @Test
+  void aFactorizationMachineLearnsARareColumnInAnyUnit() {
+    for (double unit : new double[] {1e-9, 1}) {
+      List<Row> rows = new ArrayList<>();
+      for (int r = 0; r < 200; r++) {
+        double amount = r % 10 == 0 ? r % 3 - 1.5 : 0;
+        rows.add(
+            RowFactory.create(r % 2 + 2 * amount, Vectors.dense(r % 2, unit * amount).toSparse()));
+      }
+      StructType schema =
+          new StructType().add("label", "double").add("features", SQLDataTypes.VectorType());
+
+      FMRegressionModel model =
+          new FMRegressor().fit(SparkSessions.local().createDataFrame(rows, schema));
+
+      assertThat(model.predict(Vectors.dense(0, -1.5 * unit)))
+          .as("in %s", unit)
+          .isCloseTo(-3, within(0.05));
+    }
   }
 }

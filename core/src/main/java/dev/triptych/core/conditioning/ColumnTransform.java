@@ -23,17 +23,17 @@ record ColumnTransform(FeatureScaling scaling, String reason) implements Seriali
   /** A mean of more standard deviations makes a column nearly collinear with the intercept. */
   static final double MAX_OFFSET = 3;
 
-  private static final double TINY = 1e-3;
+  /** Smaller than a pixel or the weight of a word. */
+  static final double TINY = 1e-3;
 
   /**
    * Returns the transform, or null if the features are well scaled as they are.
    *
    * @param mayCenter whether the model can absorb the means
-   * @param rareColumnsCount whether small values in a mostly zero column are a reason to scale. In
-   *     images and text they are normal.
+   * @param rareLimit a mostly zero column is a reason to scale only if its values are smaller
    */
   static @Nullable ColumnTransform of(
-      DataProfile profile, Objective objective, boolean mayCenter, boolean rareColumnsCount) {
+      DataProfile profile, Objective objective, boolean mayCenter, double rareLimit) {
     FeatureStatistics columns = profile.features();
     if (columns == null) {
       return null;
@@ -61,7 +61,7 @@ record ColumnTransform(FeatureScaling scaling, String reason) implements Seriali
       double size = Math.sqrt(square + 4 * objective.penaltyCurvature(j));
       factors[j] = FeatureStatistics.rounded(1 / size, 1 / size);
       largest = Math.max(largest, size);
-      if (isCommon || rareColumnsCount) {
+      if (isCommon || size < rareLimit) {
         smallest = Math.min(smallest, size);
       }
     }

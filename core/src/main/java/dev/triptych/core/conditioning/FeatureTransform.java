@@ -22,8 +22,11 @@ public final class FeatureTransform {
    *     each feature's penalty
    * @param standardizes whether a {@link Standardization} follows, if the data needs one
    * @param splitsRows whether {@link RowSplitting} follows
+   * @param checksRareColumns whether small values in a mostly zero column are a reason to
+   *     standardize for a model that is not affine. A checkpoint says if they were
    */
-  public record Recipe(boolean scalesValues, boolean standardizes, boolean splitsRows) {}
+  public record Recipe(
+      boolean scalesValues, boolean standardizes, boolean splitsRows, boolean checksRareColumns) {}
 
   /** Transforms blocks of rows, in tasks. */
   @SuppressWarnings("ArrayRecordComponent")
@@ -97,13 +100,16 @@ public final class FeatureTransform {
   /** Leaves the problem as it is. */
   public static FeatureTransform none(Objective objective) {
     return new FeatureTransform(
-        new Recipe(false, false, false), new Rows(null, null), objective, null);
+        new Recipe(false, false, false, false), new Rows(null, null), objective, null);
   }
 
   /** Applies a change that was decided elsewhere. */
   public static FeatureTransform standardizedBy(Standardization change, Model model) {
     return new FeatureTransform(
-        new Recipe(false, true, false), new Rows(null, change), new Objective(model, 0), null);
+        new Recipe(false, true, false, false),
+        new Rows(null, change),
+        new Objective(model, 0),
+        null);
   }
 
   /** Multiplies the values by factors that no recipe describes. */
@@ -129,10 +135,15 @@ public final class FeatureTransform {
         recipe.standardizes
             ? Standardization.of(
                 ofWeights == null ? objective : objective.ofScaledFeatures(ofWeights),
-                ofValues == null ? profile : profile.scaled(ofValues))
+                ofValues == null ? profile : profile.scaled(ofValues),
+                recipe.checksRareColumns)
             : null;
     return new FeatureTransform(
-        new Recipe(factors != null && recipe.scalesValues, change != null, recipe.splitsRows),
+        new Recipe(
+            factors != null && recipe.scalesValues,
+            change != null,
+            recipe.splitsRows,
+            recipe.checksRareColumns && change != null && change.mayDependOnRareColumns()),
         new Rows(ofValues, change),
         change == null ? objective : change.withInitialIntercept(objective),
         ofWeights);
@@ -162,7 +173,7 @@ public final class FeatureTransform {
   }
 
   public boolean onlyScalesValues() {
-    return new Recipe(true, false, false).equals(recipe);
+    return new Recipe(true, false, false, false).equals(recipe);
   }
 
   public boolean standardizesColumns() {

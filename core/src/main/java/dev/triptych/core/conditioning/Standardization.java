@@ -44,16 +44,21 @@ public final class Standardization implements Serializable {
     this.initialIntercept = initialIntercept;
   }
 
-  /** Returns null if the problem is well scaled, or its model is user-defined. */
-  public static @Nullable Standardization of(Objective objective, DataProfile profile) {
+  /**
+   * Returns null if the problem is well scaled, or its model is user-defined.
+   *
+   * @param checksRareColumns see {@link FeatureTransform.Recipe}
+   */
+  static @Nullable Standardization of(
+      Objective objective, DataProfile profile, boolean checksRareColumns) {
     if (!(objective.model() instanceof Standardizable model)) {
       return null;
     }
     boolean hasIntercept = model.numParameters() > model.numPenalized();
     boolean mayCenter = model.mayShift(objective.regularizer());
     Loss loss = model.loss();
-    boolean isTable = model.isAffine() && model.numFeatures() <= MAX_TABLE_COLUMNS;
-    ColumnTransform columns = ColumnTransform.of(profile, objective, mayCenter, isTable);
+    double rareLimit = checksRareColumns || model.isAffine() ? rareLimit(model) : 0;
+    ColumnTransform columns = ColumnTransform.of(profile, objective, mayCenter, rareLimit);
 
     double mean = profile.labels.mean(0);
     double deviation = Math.sqrt(profile.labels.variance(0));
@@ -91,12 +96,26 @@ public final class Standardization implements Serializable {
         0);
   }
 
+  /**
+   * In a table, every column may have its own unit. In images and text, only a tiny one shows that.
+   */
+  private static double rareLimit(Standardizable model) {
+    if (model.numFeatures() <= MAX_TABLE_COLUMNS && !model.suitsImages()) {
+      return Double.POSITIVE_INFINITY;
+    }
+    return model.isAffine() ? 0 : ColumnTransform.TINY;
+  }
+
   private static boolean isFarFromOne(double size) {
     return Math.max(size, 1 / size) > ColumnTransform.MAX_RATIO;
   }
 
   boolean changesColumns() {
     return columns != null;
+  }
+
+  boolean mayDependOnRareColumns() {
+    return columns != null && !model.isAffine();
   }
 
   String reason() {

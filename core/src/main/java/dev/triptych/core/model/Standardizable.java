@@ -19,6 +19,11 @@ public interface Standardizable extends Model {
     return false;
   }
 
+  /** Returns true if its inputs are often pixels, of which the rare ones should stay small. */
+  default boolean suitsImages() {
+    return false;
+  }
+
   /** Returns false if {@link #shift} is impossible or would change this penalty. */
   default boolean mayShift(Regularizer penalty) {
     return numParameters() > numPenalized();

@@ -90,13 +90,16 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
       obstacle = "L-BFGS needs no more";
     }
     FeatureTransform.Recipe recipe =
-        new FeatureTransform.Recipe(scalesValues, obstacle == null, splitsRows);
+        new FeatureTransform.Recipe(scalesValues, obstacle == null, splitsRows, true);
     FeatureTransform transform = FeatureTransform.of(recipe, objective, factors, profile);
     if (scalesValues && transform.standardizesColumns()) {
       // Standardizing would undo the scaling, as on one-hot data, so start from the given values.
       transform =
           FeatureTransform.of(
-              new FeatureTransform.Recipe(false, true, splitsRows), objective, factors, profile);
+              new FeatureTransform.Recipe(false, true, splitsRows, true),
+              objective,
+              factors,
+              profile);
     }
     if (request.method().family() == Method.Family.SHARED_MEMORY) {
       return new Choice<>(

@@ -12,6 +12,7 @@ import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.loss.HuberLoss;
+import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.LinearModel;
@@ -24,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -75,7 +77,7 @@ class ConditioningPropertyTest {
       ExampleBlock rows = isDense ? sparse.toDense() : sparse;
       Objective objective =
           new Objective(model, Regularizer.elasticNet(isPenalized ? 0.3 : 0, 0.5));
-      Standardization change = Standardization.of(objective, profile(rows));
+      Standardization change = Standardization.of(objective, profile(rows), true);
       Objective changed = change.apply(objective);
       double[] weights = random.doubles(model.numParameters(), -1, 1).toArray();
       double[] original = change.original(weights);
@@ -101,10 +103,12 @@ class ConditioningPropertyTest {
   void centeringFillsOnlyTheGapsOfMostlyDenseColumns(@ForAll long seed) {
     ExampleBlock rows = table(new Random(seed), true);
     Objective objective = new Objective(new Softmax(3, FEATURES, true), 0);
-    ExampleBlock changed = Standardization.of(objective, profile(rows)).apply(rows);
+    ExampleBlock changed = Standardization.of(objective, profile(rows), true).apply(rows);
 
     assertThat(changed.numStored()).isEqualTo(rows.numStored() + ROWS / 5);
-    assertThat(Standardization.of(objective, profile(changed))).as("a second change").isNull();
+    assertThat(Standardization.of(objective, profile(changed), true))
+        .as("a second change")
+        .isNull();
   }
 
   @Property(tries = 5, seed = "3")
@@ -142,5 +146,48 @@ class ConditioningPropertyTest {
         .isCloseTo(value(objective, rows, weights), withinPercentage(1e-9));
     assertThat(IntStream.range(0, split.numRows()).mapToDouble(split::weight).max().orElseThrow())
         .isLessThanOrEqualTo(2 * Arrays.stream(rowWeights).sum() / ROWS);
+  }
+
+  /** Returns one of four categories in each row, and an amount in this unit in every tenth. */
+  private static ExampleBlock withRareColumn(int numFeatures, double unit) {
+    BlockBuilder rows = new BlockBuilder(numFeatures);
+    for (int r = 0; r < ROWS; r++) {
+      double amount = r % 20 == 0 ? unit : -unit;
+      rows.addSparse(r % 2, new int[] {r % 4, 4}, new double[] {1, amount}, r % 10 == 0 ? 2 : 1);
+    }
+    return rows.build();
+  }
+
+  private static double trainedValue(Model model, double unit, boolean checksRareColumns) {
+    ExampleBlock rows = withRareColumn(model.numFeatures(), unit);
+    FeatureTransform.Recipe recipe =
+        new FeatureTransform.Recipe(false, true, false, checksRareColumns);
+    Objective objective = new Objective(model, 0);
+    FeatureTransform transform = FeatureTransform.of(recipe, objective, null, profile(rows));
+    assertThat(FeatureTransform.of(transform.recipe(), objective, null, profile(rows)).describe())
+        .as("after resuming")
+        .isEqualTo(transform.describe());
+    return transform.rows().apply(rows).valueAt(0, 1);
+  }
+
+  @Example
+  void aRareColumnIsTrainedAtTheSameSizeInAnyUnit() {
+    Model machine = new FactorizationMachine(new LogisticLoss(), 5, 2, 0.1);
+    for (double unit : new double[] {1e-9, 0.01, 1, 1e9}) {
+      assertThat(trainedValue(machine, unit, true)).isCloseTo(1, within(1e-5));
+    }
+    assertThat(trainedValue(machine.withNumFeatures(1 << 15), 1e-9, true))
+        .isCloseTo(1, within(1e-5));
+    assertThat(trainedValue(new MultilayerPerceptron(5, 4, 2), 1e-9, true))
+        .isCloseTo(1, within(1e-5));
+  }
+
+  @Example
+  void rarePixelsAndTheVariablesOfACheckpointStayAsTheyAre() {
+    Model machine = new FactorizationMachine(new LogisticLoss(), 5, 2, 0.1);
+
+    assertThat(trainedValue(new MultilayerPerceptron(5, 4, 2), 1.0 / 255, true))
+        .isEqualTo(1.0 / 255);
+    assertThat(trainedValue(machine, 1e-9, false)).isEqualTo(1e-9);
   }
 }

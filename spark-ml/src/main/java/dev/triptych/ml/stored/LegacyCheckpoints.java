@@ -70,7 +70,8 @@ public record LegacyCheckpoints(
           new FeatureTransform.Recipe(
               (bits & 4) == 0,
               (bits & 1) == 0 && mayStandardize,
-              (bits & 2) == 0 && profile.hasHeavyTailedWeights());
+              (bits & 2) == 0 && profile.hasHeavyTailedWeights(),
+              false);
       FeatureTransform transform = FeatureTransform.of(recipe, objective, factors, profile);
       if (tried.add(transform.recipe()) && matches(input, transform)) {
         return new Match(input, transform);
@@ -79,7 +80,10 @@ public record LegacyCheckpoints(
     TrainingData rows =
         input.transformed(
             FeatureTransform.of(
-                new FeatureTransform.Recipe(true, false, false), objective, factors, profile));
+                new FeatureTransform.Recipe(true, false, false, false),
+                objective,
+                factors,
+                profile));
     double[] scale = LegacyScaling.ofLinearModel(objective, rows);
     FeatureTransform scaled = scale == null ? null : FeatureTransform.scaledBy(scale, objective);
     return scaled != null && matches(rows, scaled) ? new Match(rows, scaled) : null;

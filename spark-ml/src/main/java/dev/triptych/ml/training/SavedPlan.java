@@ -173,7 +173,8 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
 
   private static String word(FeatureTransform.Recipe recipe) {
     return "scales-values=%s standardizes=%s splits-rows=%s"
-        .formatted(recipe.scalesValues(), recipe.standardizes(), recipe.splitsRows());
+            .formatted(recipe.scalesValues(), recipe.standardizes(), recipe.splitsRows())
+        + (recipe.checksRareColumns() ? " checks-rare-columns=true" : "");
   }
 
   /** Returns null if the checkpoint has no plan. */
@@ -184,7 +185,8 @@ record SavedPlan(Map<String, String> manifest, boolean isRefinement, double @Nul
         : new FeatureTransform.Recipe(
             word.contains("scales-values=true"),
             word.contains("standardizes=true"),
-            word.contains("splits-rows=true"));
+            word.contains("splits-rows=true"),
+            word.contains("checks-rare-columns=true"));
   }
 
   /** Returns null without a checkpoint of the main run. */

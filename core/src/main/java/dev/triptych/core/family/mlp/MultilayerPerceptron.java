@@ -86,6 +86,11 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
   }
 
   @Override
+  public boolean suitsImages() {
+    return true;
+  }
+
+  @Override
   public int numFeatures() {
     return layers[0];
   }
