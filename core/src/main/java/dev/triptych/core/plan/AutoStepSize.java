@@ -33,6 +33,15 @@ final class AutoStepSize {
   }
 
   /**
+   * Returns by how much AdaGrad's step is shorter for a model that multiplies k factors of two
+   * features. Its first step moves every factor by the full α, and so a score by up to k α² ‖x‖₁² /
+   * 2. With α = 2 / (√k ‖x‖₁) that is 2, whatever k is.
+   */
+  static double divisorForFactors(String optimizer, int numFactors) {
+    return optimizer.equals("adagrad") && numFactors > 0 ? 2 * Math.sqrt(numFactors) : 1;
+  }
+
+  /**
    * The schedule that goes with it: AdaGrad and FTRL fall by themselves, the others as
    * 1/√(1+epochs).
    */

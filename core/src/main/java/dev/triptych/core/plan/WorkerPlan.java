@@ -241,8 +241,15 @@ record WorkerPlan(
                 .orElse(0)
             : objective.lambda();
     double curvature = objective.model().curvatureBound(data.meanSquaredNorm()) + penalty;
+    ModelFamily family = ModelFamily.of(objective.model());
+    // Where a row is a user, only one side of each product takes steps.
+    int numFactors = family.rows().hasFeaturesAndLabels() ? family.numFactors() : 0;
     return AutoStepSize.of(
-        optimizer.name(), Math.max(curvature, 1e-12), data.meanSquaredNorm(), data.valuesPerRow());
+            optimizer.name(),
+            Math.max(curvature, 1e-12),
+            data.meanSquaredNorm(),
+            data.valuesPerRow())
+        / AutoStepSize.divisorForFactors(optimizer.name(), numFactors);
   }
 
   @Override

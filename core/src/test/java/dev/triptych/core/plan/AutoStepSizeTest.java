@@ -3,9 +3,13 @@ package dev.triptych.core.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AutoStepSizeTest {
   @Test
@@ -33,5 +37,16 @@ class AutoStepSizeTest {
     }
     assertThat(AutoStepSize.schedule("adagrad")).isEqualTo(StepSize.Schedule.CONSTANT);
     assertThat(AutoStepSize.schedule("sgd")).isEqualTo(StepSize.Schedule.INVERSE_SQRT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2000, 4, 0.5", "2000, 100, 0.1", "2000000, 4, 0.5"})
+  void adaGradTakesShorterStepsOnMoreFactorsAtAnySize(long numRows, int rank, double expected) {
+    Scenario ratings = new Scenario(Method.Family.SGD, numRows, 900, 2, Scenario.Values.ONE_HOT);
+    ratings.model = FactorizationMachine.ofRatings(600, 300, rank, true, 0, 0.01);
+    ratings.steps = new Request.StepSettings(new AdaGrad(), null, null, null);
+    ratings.isAlgorithmSet = true;
+
+    assertThat(ratings.plan().steps().stepSize().value()).isCloseTo(expected, within(1e-9));
   }
 }
