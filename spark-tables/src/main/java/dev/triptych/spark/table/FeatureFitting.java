@@ -127,9 +127,16 @@ final class FeatureFitting {
     boolean ignoresCase =
         ignoresCase(feature, written)
             && !(isDeclared && folded(written, true).size() < folded(written, false).size());
-    feature.categories = folded(written, ignoresCase);
-    feature.rules =
-        new Rules(ignoresCase, Spellings.aliases(written, ignoresCase), List.of(), false);
+    Map<String, String> widths =
+        isDeclared ? Map.of() : Spellings.usualWidths(written, ignoresCase);
+    List<String> usual =
+        written.stream()
+            .filter(value -> !widths.containsKey(ignoresCase ? Spellings.lowerCase(value) : value))
+            .toList();
+    Map<String, String> aliases = Spellings.aliases(usual, ignoresCase);
+    aliases.putAll(widths);
+    feature.categories = folded(usual, ignoresCase);
+    feature.rules = new Rules(ignoresCase, aliases, List.of(), false);
     if (feature.categories.size() < written.size()) {
       String values = InputNotes.count(feature.categories.size(), "value");
       merged.add(

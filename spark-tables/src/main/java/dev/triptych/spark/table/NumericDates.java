@@ -4,7 +4,6 @@ import dev.triptych.spark.table.FeatureColumn.Kind;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.DoubleToLongFunction;
 import java.util.function.DoubleUnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
@@ -15,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fits, checks and reads dates that are numbers. The unit of Unix times is one of {@link #UNITS},
- * and that of digits such as 20240131 is a prefix of {@link #DIGIT_PATTERN}.
+ * and that of digits such as 20240131 is a prefix of {@link #DIGIT_PATTERN}. A spreadsheet's dates
+ * have the unit {@link #SERIAL}.
  */
 final class NumericDates {
   private static final List<String> UNITS = List.of("s", "ms", "us", "ns");
@@ -23,6 +23,15 @@ final class NumericDates {
   // The years 1995 and 2040.
   private static final double EARLIEST = 7.9e8;
   private static final double LATEST = 2.2e9;
+  private static final String SERIAL = "days since 1899-12-30";
+  private static final double SERIAL_OF_1970 = 25_569;
+  private static final double LAST_SERIAL = 2_958_466; // The end of the year 9999.
+  private static final double SECONDS_PER_DAY = 86_400;
+
+  /** Postal codes and salaries have the size of serial dates, so only a clear name shows those. */
+  private static final Pattern NAME_OF_SERIAL =
+      Pattern.compile("(?i:(.*[-_ .])?date([-_ .].*)?)|.*[a-z]Date");
+
   private static final double HOURS_PER_MONTH = 730.5;
 
   private static final Pattern NAME =
@@ -49,15 +58,27 @@ final class NumericDates {
   }
 
   private static boolean isDigits(String unit) {
-    return !UNITS.contains(unit);
+    return DIGIT_PATTERN.startsWith(unit);
+  }
+
+  private static long seconds(double number, String unit) {
+    if (unit.equals(SERIAL)) {
+      return Math.round((number - SERIAL_OF_1970) * SECONDS_PER_DAY);
+    }
+    return isDigits(unit)
+        ? Objects.requireNonNull(ofDigits(number))
+        : (long) (number / perSecond(unit));
   }
 
   static boolean mayBeUnixTimes(ColumnProfile.Numbers numbers) {
-    double perSecond = perSecond(unit(numbers));
+    return areRecent(numbers, unit(numbers));
+  }
+
+  private static boolean areRecent(ColumnProfile.Numbers numbers, String unit) {
     return numbers.invalid.count == 0
         && numbers.count > 0
-        && numbers.min >= EARLIEST * perSecond
-        && numbers.max <= LATEST * perSecond;
+        && seconds(numbers.min, unit) >= EARLIEST
+        && seconds(numbers.max, unit) <= LATEST;
   }
 
   /**
@@ -72,8 +93,12 @@ final class NumericDates {
         && Arrays.stream(sampled).allMatch(each -> spellsDate(each, length))) {
       return DIGIT_PATTERN.substring(0, length);
     }
-    if (!mayBeUnixTimes(column.numbers()) || !column.profile().unit().isEmpty()) {
+    if (!column.profile().unit().isEmpty()) {
       return null;
+    } else if (!mayBeUnixTimes(column.numbers())) {
+      return NAME_OF_SERIAL.matcher(column.name()).matches() && areRecent(column.numbers(), SERIAL)
+          ? SERIAL
+          : null;
     }
     String unit = unit(column.numbers());
     double[] hours =
@@ -115,17 +140,16 @@ final class NumericDates {
     column.requireNumbers(false, "repair the cell; dates in other spellings need no option");
     ColumnProfile.Numbers numbers = column.numbers();
     column.requireType(Math.max(-numbers.min, numbers.max) < 1e20, "Unix times below 1e20");
-    DoubleToLongFunction seconds =
-        x -> isDigits(unit) ? Objects.requireNonNull(ofDigits(x)) : (long) (x / perSecond(unit));
     FeatureDraft feature = new FeatureDraft(column, Kind.DATE);
-    feature.date = DateProfile.partsOf(Arrays.stream(sampled(column)).mapToLong(seconds));
+    feature.date =
+        DateProfile.partsOf(Arrays.stream(sampled(column)).mapToLong(x -> seconds(x, unit)));
     feature.unit = unit;
-    feature.inUtc = !isDigits(unit);
+    feature.inUtc = UNITS.contains(unit);
     return feature;
   }
 
   static String description(String unit) {
-    return (isDigits(unit) ? "digits as " : "Unix times in ") + unit;
+    return (isDigits(unit) ? "digits as " : UNITS.contains(unit) ? "Unix times in " : "") + unit;
   }
 
   /** Checks a column to predict, in which another unit would silently give other dates. */
@@ -135,17 +159,19 @@ final class NumericDates {
     column.require(
         isDigits(unit)
             ? numbers.count == 0 || Markers.plain(numbers.max).length() == unit.length()
-            : !mayBeUnixTimes(numbers) || unit(numbers).equals(unit),
+            : unit.equals(SERIAL)
+                ? numbers.max < LAST_SERIAL
+                : !mayBeUnixTimes(numbers) || unit(numbers).equals(unit),
         "expected %s as in the training data, got %s; convert them",
         description(unit),
-        isDigits(unit) ? "other numbers" : unit(numbers));
+        UNITS.contains(unit) ? unit(numbers) : "other numbers");
   }
 
   /** Returns the seconds since 1970 of a checked column. */
   static Column seconds(ProfiledColumn column, String unit) {
-    return isDigits(unit)
-        ? functions.expr(digitsSql(column.numberSql(), unit))
-        : column.number().divide(perSecond(unit));
+    return UNITS.contains(unit)
+        ? column.number().divide(perSecond(unit))
+        : functions.expr(secondsSql(column.numberSql(), unit));
   }
 
   /** Returns SQL for the seconds of a served column, given SQL for its numbers. */
@@ -156,13 +182,16 @@ final class NumericDates {
             feature.identifier(),
             CleaningSql.literal(
                 "column %s: expected %s".formatted(feature.name(), description(unit))),
-            isDigits(unit)
-                ? digitsSql(number, unit)
-                : "(%s) / %sD".formatted(number, perSecond(unit)));
+            secondsSql(number, unit));
   }
 
   /** Returns SQL for the seconds, or null if the number is no date. */
-  private static String digitsSql(String number, String unit) {
+  private static String secondsSql(String number, String unit) {
+    if (unit.equals(SERIAL)) {
+      return "round(((%s) - %sD) * %sD)".formatted(number, SERIAL_OF_1970, SECONDS_PER_DAY);
+    } else if (!isDigits(unit)) {
+      return "(%s) / %sD".formatted(number, perSecond(unit));
+    }
     String rest = DEFAULT_DIGITS.substring(unit.length());
     return DateSpelling.sql(
         "(string(try_cast(%s AS BIGINT)) || '%s')".formatted(number, rest), null);

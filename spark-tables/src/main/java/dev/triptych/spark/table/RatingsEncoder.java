@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Turns tables of users, items and optional ratings into numbers. Without ratings, each row has 1.
  */
 public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNotes notes) {
+  /** More IDs than this were not typed, and take seconds to compare. */
+  private static final int MAX_COMPARED_IDS = 100_000;
+
   /**
    * The rows are those of {@link TableEncoder.Encoded}, with user and item as features.
    *
@@ -107,7 +110,7 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
         : rows.filter(spelled(column, Spellings.BY_VALUE).notEqual(CategoryReader.MISSING));
   }
 
-  private static FeatureDraft feature(Checked training, @Nullable Checked test, int side) {
+  private FeatureDraft feature(Checked training, @Nullable Checked test, int side) {
     ProfiledColumn column = training.ids.get(side);
     if (areIntegers(column)
         && (test == null || areIntegers(test.ids.get(side)))
@@ -120,6 +123,19 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
     values.addAll(test == null ? List.of() : test.distinctIds(side));
     FeatureDraft feature = new FeatureDraft(column, Kind.TEXT_ID);
     feature.categories = Spellings.categories(values.stream().map(rule::apply).toList());
+    List<String> alike =
+        feature.categories.size() > MAX_COMPARED_IDS
+            ? List.of()
+            : Spellings.lookAlikes(feature.categories);
+    if (!alike.isEmpty()) {
+      notes.warn(
+          "%s: column %s: %s and %s are different IDs, which differ only in letter case or Unicode form; if they are one, spell them alike"
+              .formatted(
+                  column.table().raw().name(),
+                  column.shownName(),
+                  InputNotes.quoted(alike.get(0)),
+                  InputNotes.quoted(alike.get(1))));
+    }
     return feature;
   }
 

@@ -2,13 +2,17 @@ package dev.triptych.spark.table;
 
 import java.text.Normalizer;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.commons.lang3.StringUtils;
 
 /** Which spellings of a number or a word are one category, class or ID. */
 enum Spellings {
@@ -25,6 +29,7 @@ enum Spellings {
   /** A capital inside a word that starts no new one, as in aB3x but not in McDonald. */
   private static final Pattern INNER_CAPITAL = Pattern.compile("\\p{Ll}\\p{Lu}(?!\\p{Ll}{2})");
 
+  private static final Pattern OTHER_WIDTH = Pattern.compile("[\\x{ff01}-\\x{ff9f}]+");
   private static final int MIN_LETTERS_OF_WORD = 3;
 
   private final Pattern padded;
@@ -86,6 +91,48 @@ enum Spellings {
     }
     values.forEach(value -> aliases.remove(folded(value, ignoresCase)));
     return aliases;
+  }
+
+  /**
+   * Maps values with full-width letters or half-width katakana to their usual form, if that occurs
+   * too.
+   */
+  static Map<String, String> usualWidths(Collection<String> values, boolean ignoresCase) {
+    Set<String> all =
+        values.stream().map(value -> folded(value, ignoresCase)).collect(Collectors.toSet());
+    Map<String, String> usual = new TreeMap<>();
+    for (String value : values) {
+      String form = folded(withUsualWidth(value), ignoresCase);
+      if (OTHER_WIDTH.matcher(value).find() && all.contains(form)) {
+        usual.put(ignoresCase ? lowerCase(value) : value, form);
+      }
+    }
+    return usual;
+  }
+
+  private static String withUsualWidth(String value) {
+    return OTHER_WIDTH
+        .matcher(value)
+        .replaceAll(
+            run ->
+                Matcher.quoteReplacement(Normalizer.normalize(run.group(), Normalizer.Form.NFKC)));
+  }
+
+  /**
+   * Returns two values that differ only in their Unicode form, or as words in letter case, or none.
+   */
+  static List<String> lookAlikes(Collection<String> values) {
+    Map<String, String> seen = new HashMap<>();
+    for (String value : values) {
+      String usual = withUsualWidth(value);
+      String other =
+          seen.putIfAbsent(
+              folded(usual, isWord(usual) && !StringUtils.containsAny(usual, "0123456789")), value);
+      if (other != null) {
+        return List.of(other, value);
+      }
+    }
+    return List.of();
   }
 
   /** Has only one sigma, because Java and Spark disagree on where a word ends. */

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each remedy for a feature column, the look-alike that it must leave, and its option. */
@@ -408,5 +409,48 @@ class ColumnRemediesIT {
     assertThat(kinds(schema)).isEqualTo("x NUMERIC, x LEVELS");
     assertThat(encoder().fit(RawTable.of("many", rows.repartition(7)), null).schema())
         .isEqualTo(schema);
+  }
+
+  @Test
+  void aSpreadsheetsSerialDatesNeedAClearName() throws IOException {
+    IntFunction<String> serial = i -> "" + (time(i).toLocalDate().toEpochDay() + 25_569);
+    InputSchema iso = fit(tables.write("label,date", 40, i -> i % 7 + "," + time(i).toLocalDate()));
+
+    InputSchema schema = fit("label,date", 40, i -> i % 7 + "," + serial.apply(i));
+
+    assertThat(schema.features().get(0).date()).isEqualTo(iso.features().get(0).date());
+    assertThat(predict(schema, "date", "45307", "45542", ""))
+        .isEqualTo(predict(iso, "date", "2024-01-16", "2024-09-07", ""));
+    assertThatThrownBy(() -> predict(schema, "date", "20240116"))
+        .hasMessageContaining("expected days since 1899-12-30 as in the training data");
+    assertThat(kinds(fit("label,candidate", 40, i -> i % 7 + "," + serial.apply(i))))
+        .isEqualTo("candidate NUMERIC");
+  }
+
+  @Test
+  void fullWidthLettersAreTheUsualCategoryIfThatOccurs() throws IOException {
+    List<String> words = List.of("basic", "Ｂａｓｉｃ", "ｐｒｏ");
+
+    InputSchema schema = fit("label,x", 21, i -> i + "," + words.get(i % 3));
+
+    assertThat(schema.features().get(0).categories()).containsExactly("basic", "ｐｒｏ");
+    assertThat(predict(schema, "x", "basic", "Ｂａｓｉｃ", "ｐｒｏ")).containsExactly(1.0, 1.0, 2.0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Heat,heat,1", "Léon,Le\u0301on,1", "Up,Ｕｐ,1", "Aa,aa,0", "xkq7z,Xkq7z,0"})
+  void itemsThatLookAlikeStayApartWithAWarning(String one, String other, int numWarnings)
+      throws IOException {
+    Path file = tables.write("user,item,rating", 6, i -> i + "," + (i < 3 ? one : other) + "," + i);
+
+    InputSchema schema =
+        new RatingsEncoder(ReadOptions.DETECT, ColumnOptions.ofLabel(null), notes)
+            .fit(tables.read(file), null, false)
+            .schema();
+
+    assertThat(schema.features().get(1).categories()).containsExactlyInAnyOrder(one, other);
+    assertThat(notes.warnings())
+        .hasSize(numWarnings)
+        .allMatch(line -> line.contains("are different IDs"));
   }
 }
