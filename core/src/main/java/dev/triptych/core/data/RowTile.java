@@ -2,6 +2,7 @@ package dev.triptych.core.data;
 
 import dev.triptych.core.kernel.FloatMatrix;
 import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.kernel.RowCombination;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * thread-safe: it reuses its arrays.
  */
 public final class RowTile {
-  private static final RowCombination ROWS = RowCombination.fastest();
 
   private final Sparse byRow = new Sparse();
   private final Sparse byFeature = new Sparse();
@@ -59,7 +59,7 @@ public final class RowTile {
         int panel = Math.min(RowCombination.PANEL, width - p);
         for (int i = 0; i < count; i++) {
           if (starts[i] < starts[i + 1]) {
-            ROWS.add(
+            RowCombination.add(
                 indices,
                 values,
                 starts[i],

@@ -8,6 +8,7 @@ import jdk.incubator.vector.DoubleVector;
 import jdk.incubator.vector.VectorMask;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The vectorized parts of this package's loops; loaded only where the Vector API is. A method that
@@ -246,5 +247,83 @@ final class VectorKernels {
           .intoArray(gradient, at + g);
       first.intoArray(gradient, at + f);
     }
+  }
+
+  /**
+   * See {@link RowCombination#add}. Keeps the sums in registers, whereas the JIT compiler's own
+   * vectors write each to memory after every row.
+   */
+  static void combine(
+      int @Nullable [] indices,
+      double[] x,
+      int from,
+      int to,
+      double[] matrix,
+      int base,
+      int stride,
+      double[] into,
+      int at,
+      int width) {
+    int p = 0;
+    for (; p <= width - 4 * LANES; p += 4 * LANES) {
+      combineFour(indices, x, from, to, matrix, base + p, stride, into, at + p);
+    }
+    for (; p <= width - LANES; p += LANES) {
+      combineOne(indices, x, from, to, matrix, base + p, stride, into, at + p);
+    }
+    for (; p < width; p++) {
+      double sum = into[at + p];
+      for (int k = from; k < to; k++) {
+        sum += x[k] * matrix[base + p + RowCombination.row(indices, k, from) * stride];
+      }
+      into[at + p] = sum;
+    }
+  }
+
+  private static void combineFour(
+      int @Nullable [] indices,
+      double[] x,
+      int from,
+      int to,
+      double[] matrix,
+      int base,
+      int stride,
+      double[] into,
+      int at) {
+    DoubleVector s0 = fromArray(S, into, at);
+    DoubleVector s1 = fromArray(S, into, at + LANES);
+    DoubleVector s2 = fromArray(S, into, at + 2 * LANES);
+    DoubleVector s3 = fromArray(S, into, at + 3 * LANES);
+    for (int k = from; k < to; k++) {
+      DoubleVector factor = broadcast(S, x[k]);
+      int r = base + RowCombination.row(indices, k, from) * stride;
+      s0 = factor.fma(fromArray(S, matrix, r), s0);
+      s1 = factor.fma(fromArray(S, matrix, r + LANES), s1);
+      s2 = factor.fma(fromArray(S, matrix, r + 2 * LANES), s2);
+      s3 = factor.fma(fromArray(S, matrix, r + 3 * LANES), s3);
+    }
+    s0.intoArray(into, at);
+    s1.intoArray(into, at + LANES);
+    s2.intoArray(into, at + 2 * LANES);
+    s3.intoArray(into, at + 3 * LANES);
+  }
+
+  private static void combineOne(
+      int @Nullable [] indices,
+      double[] x,
+      int from,
+      int to,
+      double[] matrix,
+      int base,
+      int stride,
+      double[] into,
+      int at) {
+    DoubleVector sum = fromArray(S, into, at);
+    for (int k = from; k < to; k++) {
+      sum =
+          fromArray(S, matrix, base + RowCombination.row(indices, k, from) * stride)
+              .fma(broadcast(S, x[k]), sum);
+    }
+    sum.intoArray(into, at);
   }
 }

@@ -3,7 +3,6 @@ package dev.triptych.core.kernel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.data.BlockBuilder;
-import dev.triptych.core.data.RowCombination;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +67,7 @@ class FmaTest {
       double[] rounded = new double[32];
       new FloatMatrix(ones, 64, 32).addCombination(rows, ones, 0, 4, rounded, 0);
       double[] exact = new double[32];
-      RowCombination.fastest().add(rows, ones, 0, 4, ones, 0, 32, exact, 0, 32);
+      RowCombination.add(rows, ones, 0, 4, ones, 0, 32, exact, 0, 32);
       BlockBuilder block = new BlockBuilder(64);
       block.addDense(0, Arrays.copyOf(ones, 64));
       double dot = block.build().dot(0, ones);

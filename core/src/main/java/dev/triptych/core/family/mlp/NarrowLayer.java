@@ -1,14 +1,13 @@
 package dev.triptych.core.family.mlp;
 
-import dev.triptych.core.data.RowCombination;
 import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.kernel.RowCombination;
 
 /**
  * The products of a network's layer that has few units, such as its classes. Netlib multiplies such
  * small matrices without vector instructions, whereas here the loops run along the many inputs.
  */
 final class NarrowLayer {
-  private static final RowCombination ROWS = RowCombination.fastest();
 
   private final int numInputs;
   private final int numUnits;
@@ -42,7 +41,7 @@ final class NarrowLayer {
   void backward(
       double[] in, double[] derivatives, int numRows, double[] gradient, double[] errors) {
     for (int i = 0; i < numRows; i++) {
-      ROWS.add(
+      RowCombination.add(
           null,
           derivatives,
           i * numUnits,
@@ -58,7 +57,7 @@ final class NarrowLayer {
     addTransposed(derivatives, 0, numRows, numUnits, columns, 0);
     double[] sums = new double[byUnit.length];
     for (int unit = 0; unit < numUnits; unit++) {
-      ROWS.add(
+      RowCombination.add(
           null,
           columns,
           unit * numRows,

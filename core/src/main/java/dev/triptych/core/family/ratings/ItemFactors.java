@@ -4,10 +4,10 @@ import static dev.triptych.core.Arguments.check;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RatingRows;
-import dev.triptych.core.data.RowCombination;
 import dev.triptych.core.kernel.FloatMatrix;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.kernel.NormalEquations;
+import dev.triptych.core.kernel.RowCombination;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
@@ -247,10 +247,10 @@ public record ItemFactors(
         }
       };
     }
-    RowCombination product = RowCombination.fastest();
+
     return (weights, from, to, gradient) -> {
       for (int at = from; at < to; at += rank) {
-        product.add(null, weights, at, at + rank, gram, 0, rank, gradient, at, rank);
+        RowCombination.add(null, weights, at, at + rank, gram, 0, rank, gradient, at, rank);
       }
     };
   }

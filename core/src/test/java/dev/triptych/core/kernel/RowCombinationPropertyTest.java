@@ -1,4 +1,4 @@
-package dev.triptych.core.data;
+package dev.triptych.core.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -11,11 +11,10 @@ import net.jqwik.api.constraints.IntRange;
 
 class RowCombinationPropertyTest {
   @Property(tries = 300, seed = "1")
-  void bothKindsOfLoopsAddTheSumOfWeightedRowsAndNothingBesideIt(
+  void itAddsTheSumOfWeightedRowsAndNothingBesideIt(
       @ForAll long seed,
       @ForAll @IntRange(min = 0, max = 13) int count,
       @ForAll @IntRange(min = 0, max = 150) int width,
-      @ForAll boolean ones,
       @ForAll boolean inOrder) {
     Random random = new Random(seed);
     int stride = width + random.nextInt(3);
@@ -26,24 +25,20 @@ class RowCombinationPropertyTest {
     if (inOrder) {
       Arrays.setAll(indices, k -> k - 1);
     }
-    double[] x = ones ? null : random.doubles(count + 2).toArray();
+    double[] x = random.doubles(count + 2).toArray();
     double[] before = random.doubles(at + width + 3).toArray();
 
     double[] expected = before.clone();
     for (int k = 1; k < count + 1; k++) {
       for (int p = 0; p < width; p++) {
-        expected[at + p] += (x == null ? 1 : x[k]) * matrix[base + indices[k] * stride + p];
+        expected[at + p] += x[k] * matrix[base + indices[k] * stride + p];
       }
     }
-    for (RowCombination rows :
-        new RowCombination[] {PlainRowCombination.INSTANCE, new VectorRowCombination()}) {
-      double[] into = before.clone();
-      rows.add(inOrder ? null : indices, x, 1, count + 1, matrix, base, stride, into, at, width);
-      for (int i = 0; i < into.length; i++) {
-        assertThat(into[i])
-            .as("%s, place %d, seed %d", rows.getClass().getSimpleName(), i, seed)
-            .isCloseTo(expected[i], within(1e-12));
-      }
-    }
+    double[] into = before.clone();
+
+    RowCombination.add(
+        inOrder ? null : indices, x, 1, count + 1, matrix, base, stride, into, at, width);
+
+    assertThat(into).containsExactly(expected, within(1e-12));
   }
 }
