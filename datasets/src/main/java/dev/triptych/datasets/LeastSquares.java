@@ -2,16 +2,14 @@ package dev.triptych.datasets;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.ExampleGenerator;
-import dev.triptych.core.kernel.Fma;
-import dev.triptych.core.minimizer.Lbfgs.Evaluation;
-import dev.triptych.core.minimizer.NewtonCoordinates;
-import java.util.Arrays;
-import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
+import dev.triptych.core.kernel.MatrixRows;
+import dev.triptych.core.kernel.NormalEquations;
+import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.model.LinearModel;
+import dev.triptych.core.model.Objective;
 
 /**
- * Minimum of F(w) = (1/2n) Σ (w·x_i − y_i)² + (λ/2)‖w‖² for moderate d, by Newton's method: one
- * step is exact up to rounding, and a second one takes care of that.
+ * Minimum of F(w) = (1/2n) Σ (w·x_i − y_i)² + (λ/2)‖w‖² for moderate d.
  *
  * @param weights w*
  * @param objective F(w*)
@@ -21,59 +19,35 @@ record LeastSquares(double[] weights, double objective) {
   private static final long ROWS_AT_ONCE = 1024;
 
   /**
-   * Solves for the first n rows in O(n d² + d³). They are made anew in each of four passes.
-   *
-   * @return null if XᵀX/n + λI is singular, or nearly so
+   * Solves for the first n dense rows in O(n d² + d³). They are made anew in each of two passes.
    */
-  static @Nullable LeastSquares solve(ExampleGenerator generator, long n, double lambda) {
-    Iterable<ExampleBlock> blocks =
-        () ->
-            LongStream.iterate(0, from -> from < n, from -> from + ROWS_AT_ONCE)
-                .mapToObj(from -> generator.rows(from, Math.min(n, from + ROWS_AT_ONCE)))
-                .iterator();
+  static LeastSquares solve(ExampleGenerator generator, long n, double lambda) {
     int d = generator.numFeatures();
-    double[] hessian = new double[d * d];
+    NormalEquations equations = new NormalEquations(d);
+    MatrixRows row = new MatrixRows();
+    row.resize(1);
+    row.first[0] = 1;
     double[] x = new double[d];
-
-    for (ExampleBlock block : blocks) {
-
+    int[] columns = new int[d];
+    for (long from = 0; from < n; from += ROWS_AT_ONCE) {
+      ExampleBlock block = generator.rows(from, Math.min(n, from + ROWS_AT_ONCE));
       for (int r = 0; r < block.numRows(); r++) {
-        Arrays.fill(x, 0);
-        block.addRow(r, 1, x);
-        Fma.blas().dsyr("U", d, 1, x, 1, hessian, d);
+        block.copyRow(r, columns, x);
+        row.second[0] = block.label(r);
+        equations.add(x, row, d);
       }
     }
-    Fma.blas().dscal(d * d, 1.0 / n, hessian, 1);
-    for (int j = 0; j < d; j++) {
-      hessian[j * d + j] += lambda;
+    equations.addToDiagonal(0, d, (double) n * lambda);
+    double[] weights = new double[d];
+    equations.solve(weights);
+    Objective objective = new Objective(new LinearModel(new SquaredLoss(), d, false), lambda);
+    double lossSum = 0;
+    for (long from = 0; from < n; from += ROWS_AT_ONCE) {
+      lossSum +=
+          objective
+              .model()
+              .lossSum(generator.rows(from, Math.min(n, from + ROWS_AT_ONCE)), weights);
     }
-    NewtonCoordinates coordinates = NewtonCoordinates.of(d, hessian);
-    if (coordinates == null) {
-      return null;
-    }
-    Evaluation objective = coordinates.of(objective(blocks, n, lambda));
-    double[] u = new double[d];
-    double[] gradient = new double[d];
-    for (int step = 0; step < 2; step++) {
-      objective.at(u, gradient);
-      Fma.blas().daxpy(d, -1, gradient, 1, u, 1);
-    }
-    return new LeastSquares(coordinates.weights(u), objective.at(u, gradient));
-  }
-
-  private static Evaluation objective(Iterable<ExampleBlock> blocks, long n, double lambda) {
-    return (weights, gradient) -> {
-      Arrays.setAll(gradient, j -> lambda * weights[j]);
-      double squares = 0;
-      for (ExampleBlock block : blocks) {
-        for (int r = 0; r < block.numRows(); r++) {
-          double residual = block.dot(r, weights) - block.label(r);
-          squares += residual * residual;
-          block.addRow(r, residual / n, gradient);
-        }
-      }
-      double norm = Fma.blas().ddot(weights.length, weights, 1, weights, 1);
-      return squares / (2 * n) + 0.5 * lambda * norm;
-    };
+    return new LeastSquares(weights, objective.value(lossSum, n, weights));
   }
 }

@@ -162,8 +162,7 @@ public record SyntheticSpec(Kind kind, Map<String, Number> values) {
   public @Nullable Double leastSquaresOptimum(double lambda) {
     double d = kind == Kind.GAUSSIAN ? whole("features") : Double.POSITIVE_INFINITY;
     boolean isQuick = d <= rows() && rows() * d * d <= MAX_MULTIPLICATIONS;
-    LeastSquares optimum = isQuick ? LeastSquares.solve(generator(), rows(), lambda) : null;
-    return optimum == null ? null : optimum.objective();
+    return isQuick ? LeastSquares.solve(generator(), rows(), lambda).objective() : null;
   }
 
   private int count(String key) {

@@ -12,7 +12,6 @@ import dev.triptych.core.model.WeightDecay;
 import dev.triptych.testing.Sampled;
 import java.util.Arrays;
 import java.util.HashSet;
-import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,7 +111,7 @@ class GeneratorsTest {
   @Test
   void withoutNoiseTheTrueWeightsAreTheOptimumOfLeastSquares() {
     Gaussian generator = new Gaussian(20, 50, 0, false, 4);
-    LeastSquares optimum = Objects.requireNonNull(LeastSquares.solve(generator, 500, 0));
+    LeastSquares optimum = LeastSquares.solve(generator, 500, 0);
     assertThat(optimum.objective()).isCloseTo(0, within(1e-20));
     assertThat(optimum.weights()).containsExactly(generator.weights(), within(1e-9));
   }
@@ -122,7 +121,7 @@ class GeneratorsTest {
     ExampleGenerator generator = generator("synthetic:gaussian,features=8,noise=1");
     ExampleBlock rows = generator.rows(0, 2500);
     double lambda = 0.01;
-    LeastSquares optimum = Objects.requireNonNull(LeastSquares.solve(generator, 2500, lambda));
+    LeastSquares optimum = LeastSquares.solve(generator, 2500, lambda);
     for (int j = 0; j < 8; j++) {
       for (double step : new double[] {-1e-3, 1e-3}) {
         double[] w = optimum.weights().clone();

@@ -3,7 +3,6 @@ package dev.triptych.core.kernel;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.netlib.util.intW;
 
 /**
  * Solves (G + λI + Σ first² · y yᵀ) x = Σ second · y, where y are some rows of a matrix and G is
@@ -62,16 +61,9 @@ public final class ConjugateGradients {
   /** Like {@link #of}, but the caller must {@link #rotate} all rows. */
   public static @Nullable ConjugateGradients unrotated(int numRows, NormalEquations gram) {
     int size = gram.size;
-    double[] vectors = new double[size * size];
-    Arrays.setAll(vectors, k -> gram.entry(k / size, k % size));
-    if (!Kernels.isBounded(vectors, Float.MAX_VALUE)) {
-      return null;
-    }
     double[] values = new double[size];
-    intW failure = new intW(0);
-    Lapack.portable()
-        .dsyev("V", "U", size, vectors, size, values, new double[3 * size], 3 * size, failure);
-    if (failure.val != 0) {
+    double[] vectors = gram.eigenvectors(values);
+    if (vectors == null) {
       return null;
     }
     float[] eigenvalues = new float[size];

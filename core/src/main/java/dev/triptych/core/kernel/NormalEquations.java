@@ -1,6 +1,8 @@
 package dev.triptych.core.kernel;
 
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import org.netlib.util.intW;
 
 /** Accumulates and solves A x = b for a small positive semidefinite A. Not thread-safe. */
 public final class NormalEquations {
@@ -165,5 +167,21 @@ public final class NormalEquations {
         VectorKernels.eliminate(this, i, f, scale, count);
       }
     }
+  }
+
+  /**
+   * Writes the eigenvalues of A in ascending order, and returns its eigenvectors, one after the
+   * other. Returns null if A is too large for float32 or not finite.
+   */
+  public double @Nullable [] eigenvectors(double[] values) {
+    double[] vectors = new double[size * size];
+    Arrays.setAll(vectors, k -> entry(k / size, k % size));
+    if (!Kernels.isBounded(vectors, Float.MAX_VALUE)) {
+      return null;
+    }
+    intW failure = new intW(0);
+    Lapack.portable()
+        .dsyev("V", "U", size, vectors, size, values, new double[3 * size], 3 * size, failure);
+    return failure.val == 0 ? vectors : null;
   }
 }

@@ -6,7 +6,6 @@ import dev.triptych.core.kernel.ConjugateGradients;
 import dev.triptych.core.kernel.DualEquations;
 import dev.triptych.core.kernel.Kernels;
 import dev.triptych.core.kernel.MatrixRows;
-import dev.triptych.core.kernel.NonnegativeDual;
 import dev.triptych.core.kernel.NonnegativeEquations;
 import dev.triptych.core.kernel.NormalEquations;
 import java.util.Arrays;
@@ -52,7 +51,7 @@ public final class RatingSolver {
   int numPenalized;
   private final DualEquations dual;
   private final @Nullable NonnegativeEquations nonnegative;
-  private final @Nullable NonnegativeDual nonnegativeDual;
+
   private final double[] solution;
   private double decrease;
   @Nullable ConjugateGradients iterative;
@@ -87,8 +86,6 @@ public final class RatingSolver {
     equations = new NormalEquations(width);
     dual = new DualEquations(width);
     nonnegative = loss.isNonnegative() ? new NonnegativeEquations(width) : null;
-    nonnegativeDual =
-        loss.isNonnegative() && !loss.isImplicit() ? new NonnegativeDual(width) : null;
     solution = new double[width];
   }
 
@@ -111,8 +108,8 @@ public final class RatingSolver {
     double count = numPenalized + loss.priorRatings();
     double onFactors = count * loss.factorPenalty();
     double onBias = count * loss.decay().ofLinear();
-    if (nonnegativeDual != null && onFactors > 0) {
-      decrease = nonnegativeDual.solve(source, rows, onFactors, solution);
+    if (loss.isNonnegative() && !loss.isImplicit() && onFactors > 0) {
+      decrease = dual.solveNonnegative(source, rows, onFactors, solution);
       if (!Double.isNaN(decrease)) {
         return solution;
       }
