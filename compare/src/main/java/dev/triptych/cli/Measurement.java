@@ -4,7 +4,8 @@ import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.train.AsyncSettings;
 import dev.triptych.async.train.AsyncTrainer;
 import dev.triptych.async.train.Deployment;
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.LinearModel;
@@ -239,14 +240,13 @@ final class Measurement {
   private static double secondsPerBatch(ExampleBlock block, int size) {
     Objective objective =
         new Objective(new LinearModel(new LogisticLoss(), block.numFeatures(), false), 0);
-    BatchSampler sampler = new BatchSampler(block.numRows(), size, 1, 0);
+    BatchStream batches = new BatchStream(BlockSource.of(block), size, 1, 0);
     double[] weights = new double[block.numFeatures()];
     double[] gradient = new double[block.numFeatures()];
     long fastest = Long.MAX_VALUE;
     for (int k = 0; k < MINI_BATCHES; k++) {
       long began = System.nanoTime();
-      int from = sampler.seek(k);
-      objective.batchGradient(block, sampler.rows(), from, from + size, weights, gradient);
+      objective.batchGradient(batches, k, 1, weights, gradient);
       fastest = Math.min(fastest, System.nanoTime() - began);
     }
     return fastest / 1e9;

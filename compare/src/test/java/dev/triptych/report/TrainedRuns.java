@@ -1,6 +1,5 @@
 package dev.triptych.report;
 
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.BlockBuilder;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
@@ -16,6 +15,7 @@ import dev.triptych.report.RunsFile.Data;
 import dev.triptych.report.RunsFile.Environment;
 import dev.triptych.report.RunsFile.Problem;
 import dev.triptych.report.RunsFile.Run;
+import dev.triptych.testing.BatchSampler;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.SquaredLoss;
@@ -30,6 +29,7 @@ import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.sync.SyncSettings.Algorithm;
+import dev.triptych.testing.BatchSampler;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.ReferenceOptimum;
 import dev.triptych.testing.SparkSessions;

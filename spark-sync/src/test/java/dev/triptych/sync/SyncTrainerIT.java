@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.Loss;
@@ -26,6 +25,7 @@ import dev.triptych.core.training.Stragglers;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.testing.BatchSampler;
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.ArrayList;

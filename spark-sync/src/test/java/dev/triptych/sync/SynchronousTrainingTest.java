@@ -3,7 +3,6 @@ package dev.triptych.sync;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.minimizer.Coordinates;
@@ -21,6 +20,7 @@ import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.WorkerRows;
+import dev.triptych.testing.BatchSampler;
 import dev.triptych.testing.GeneratedData;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package dev.triptych.testing;
 
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.model.LinearModel;

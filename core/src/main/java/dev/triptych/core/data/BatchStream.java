@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
  * The mini-batches of a worker, with one block in memory at a time. Every epoch shuffles the order
  * of the blocks and then the rows of each block (Xu et al., CorgiPile, SIGMOD 2022). A mini-batch
- * may span blocks, and depends only on seed, worker and step. With one block the mini-batches are
- * those of {@link BatchSampler}. Not thread-safe.
+ * may span blocks, and depends only on seed, worker and step. Not thread-safe.
  */
 public final class BatchStream {
   private static final int MIN_SORTED_ROWS = 256;
@@ -84,7 +84,14 @@ public final class BatchStream {
     }
   }
 
-  /** The same for consecutive mini-batches, as if they were one. */
+  /** Returns the row of a mini-batch of one, for a worker with a single block. */
+  public int row(long step) {
+    long position = seek(step);
+    moveTo(position);
+    return rows[(int) (position - start)];
+  }
+
+  /** Passes on consecutive mini-batches, as if they were one. */
   public void forEach(long firstStep, int count, RowsConsumer consumer) {
     if (count == 1 || blockOrder.length > 1 || batchSize == numRows) {
       for (int k = 0; k < count; k++) {
@@ -130,8 +137,7 @@ public final class BatchStream {
   /** Returns the order of a block's rows, which begin at this position of the epoch. */
   private int[] shuffled(int index, long first, int size) {
     int[] order = new int[size];
-    // mix(0) is 0, so a single block is shuffled as BatchSampler does it.
-    BatchSampler.shuffle(order, seed + IndexPermutation.mix(index), worker, epoch);
+    shuffle(order, seed + IndexPermutation.mix(index), worker, epoch);
     boolean sorts = blockOrder.length > 1 && batchSize >= MIN_SORTED_ROWS;
     for (int from = 0, to; sorts && from < order.length; from = to) {
       to = (int) Math.min(order.length, from + batchSize - (first + from) % batchSize);
@@ -167,7 +173,7 @@ public final class BatchStream {
     if (inEpoch < 0 || inEpoch >= batchesPerEpoch) {
       epoch = step / batchesPerEpoch;
       inEpoch = step % batchesPerEpoch;
-      BatchSampler.shuffle(blockOrder, ~seed, worker, epoch);
+      shuffle(blockOrder, ~seed, worker, epoch);
       end = 0;
       Arrays.fill(shuffledAhead, NO_ROWS);
     }
@@ -198,5 +204,18 @@ public final class BatchStream {
     int[] ready = shuffledAhead[loaded];
     shuffledAhead[loaded] = NO_ROWS;
     rows = ready.length > 0 ? ready : shuffled(loaded, start, block.numRows());
+  }
+
+  /** Fills the array with a permutation of its indices. */
+  private static void shuffle(int[] permutation, long seed, int worker, long epoch) {
+    SplittableRandom random =
+        new SplittableRandom(seed * 0x9E3779B97F4A7C15L + worker * 0xC2B2AE3D27D4EB4FL + epoch);
+    Arrays.setAll(permutation, i -> i);
+    for (int i = permutation.length - 1; i > 0; i--) {
+      int j = random.nextInt(i + 1);
+      int swap = permutation[i];
+      permutation[i] = permutation[j];
+      permutation[j] = swap;
+    }
   }
 }

@@ -87,24 +87,6 @@ final class BlockTransforms {
     return new ExampleBlock(labels, StoredValues.unlessOnes(weights), rows);
   }
 
-  static RowStorage scaleColumns(RowStorage rows, double[] factors) {
-    double[] scaled = new double[rows.start(rows.numRows)];
-    int[] columns = rows.columns;
-    if (columns != null) {
-      for (int e = 0; e < scaled.length; e++) {
-        scaled[e] = rows.values.get(e) * factors[columns[e]];
-      }
-      return rows.withValues(StoredValues.of(StoredValues.unlessOnes(scaled)));
-    }
-    double[] values = rows.values.array();
-    for (int start = 0; start < scaled.length; start += rows.numFeatures) {
-      for (int j = 0; j < rows.numFeatures; j++) {
-        scaled[start + j] = values[start + j] * factors[j];
-      }
-    }
-    return rows.withValues(StoredValues.of(scaled));
-  }
-
   static RowStorage renumber(RowStorage rows, IntUnaryOperator columnOf, int numColumns) {
     int[] features = rows.columns;
     if (features == null) {

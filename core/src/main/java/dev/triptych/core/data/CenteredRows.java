@@ -7,9 +7,16 @@ final class CenteredRows {
   private CenteredRows() {}
 
   static RowStorage of(RowStorage rows, int[] centered, double[] means, double[] factors) {
-    return rows.columns == null
-        ? dense(rows, centered, means, factors)
-        : sparse(rows, centered, means, factors);
+    if (rows.columns == null) {
+      return dense(rows, centered, means, factors);
+    } else if (centered.length > 0) {
+      return sparse(rows, centered, means, factors);
+    }
+    double[] scaled = new double[rows.start(rows.numRows)];
+    for (int e = 0; e < scaled.length; e++) {
+      scaled[e] = rows.values.get(e) * factors[rows.columns[e]];
+    }
+    return rows.withValues(StoredValues.of(StoredValues.unlessOnes(scaled)));
   }
 
   private static RowStorage dense(
@@ -18,10 +25,11 @@ final class CenteredRows {
     for (int c = 0; c < centered.length; c++) {
       shifts[centered[c]] = means[c];
     }
-    double[] values = new double[rows.start(rows.numRows)];
+    double[] given = rows.values.array();
+    double[] values = new double[given.length];
     for (int start = 0; start < values.length; start += shifts.length) {
       for (int j = 0; j < shifts.length; j++) {
-        values[start + j] = (rows.values.get(start + j) - shifts[j]) * factors[j];
+        values[start + j] = (given[start + j] - shifts[j]) * factors[j];
       }
     }
     return rows.withValues(StoredValues.of(values));

@@ -431,7 +431,7 @@ public final class ExampleBlock implements Serializable {
 
   /** The same examples with every stored value of column j multiplied by {@code factors[j]}. */
   public ExampleBlock scaleColumns(double[] factors) {
-    return withRows(BlockTransforms.scaleColumns(rows(), factors));
+    return withRows(CenteredRows.of(rows(), new int[0], new double[0], factors));
   }
 
   /**

@@ -65,28 +65,8 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
       merge(ofOnes(block.numRows(), stored));
       return;
     }
-    if (block.isDense() && block.numFeatures() >= Kernels.BLOCK) {
-      addDense(block);
-      return;
-    }
-    for (int r = 0; r < block.numRows(); r++) {
-      double weight = block.weight(r);
-      if (weight == 0) {
-        continue;
-      }
-      numRows++;
-      weightSum += weight;
-      squaredWeightSum += weight * weight;
-      int length = block.rowLength(r);
-      for (int k = 0; k < length; k++) {
-        add(block.columnAt(r, k), block.valueAt(r, k), 1, weight);
-      }
-    }
-  }
-
-  /** Gives the same bits as adding value by value. */
-  private void addDense(ExampleBlock block) {
-    double[] row = new double[block.numFeatures()];
+    boolean isWideAndDense = block.isDense() && block.numFeatures() >= Kernels.BLOCK;
+    double[] row = new double[isWideAndDense ? block.numFeatures() : 0];
     long before = numRows;
     for (int r = 0; r < block.numRows(); r++) {
       double weight = block.weight(r);
@@ -96,17 +76,28 @@ public final class FeatureStatistics implements FeatureMoments, Serializable {
       numRows++;
       weightSum += weight;
       squaredWeightSum += weight * weight;
-      block.rows().values.copyTo(r * row.length, row, 0, row.length);
-      if (Kernels.addMoments(row, weight, weights, means, squares, minima, maxima)) {
-        for (int j = 0; j < row.length; j++) {
-          if (row[j] == 0) {
-            addZeros(j, 1, weight);
-          }
-        }
+      if (isWideAndDense) {
+        block.rows().values.copyTo(r * row.length, row, 0, row.length);
+        addDense(row, weight);
+        continue;
+      }
+      for (int k = 0, length = block.rowLength(r); k < length; k++) {
+        add(block.columnAt(r, k), block.valueAt(r, k), 1, weight);
       }
     }
     for (int j = 0; j < row.length; j++) {
       counts[j] += numRows - before;
+    }
+  }
+
+  /** Gives the same bits as adding value by value, but leaves the counts to the caller. */
+  private void addDense(double[] row, double weight) {
+    if (Kernels.addMoments(row, weight, weights, means, squares, minima, maxima)) {
+      for (int j = 0; j < row.length; j++) {
+        if (row[j] == 0) {
+          addZeros(j, 1, weight);
+        }
+      }
     }
   }
 

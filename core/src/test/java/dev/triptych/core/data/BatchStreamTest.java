@@ -78,14 +78,11 @@ class BatchStreamTest {
   }
 
   @Test
-  void oneBlockGivesTheBatchesOfTheSampler() {
-    BatchStream stream = new BatchStream(source(23), 5, 7, 2);
-    BatchSampler sampler = new BatchSampler(23, 5, 7, 2);
-    for (int step = 0; step < 12; step++) {
-      int from = sampler.seek(step);
-      assertThat(labels(stream, step, 1))
-          .isEqualTo(
-              Arrays.stream(sampler.rows(), from, from + 5).asDoubleStream().boxed().toList());
+  void aSingleRowIsThatOfItsMiniBatch() {
+    BatchStream stream = new BatchStream(source(23), 1, 7, 2);
+    BatchStream single = new BatchStream(source(23), 1, 7, 2);
+    for (int step = 0; step < 60; step++) {
+      assertThat(labels(stream, step, 1)).containsExactly((double) single.row(step));
     }
   }
 

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.RandomBlocks;
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
+import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.data.SparseBatcher;
@@ -73,14 +74,13 @@ class ObjectivePropertyTest {
     ExampleBlock block = block(random, 12, dense, false);
     Objective objective = objective(loss, intercept, lambda);
     double[] weights = RandomBlocks.vector(random, objective.model().numParameters(), scale(loss));
-    BatchSampler sampler = new BatchSampler(12, batchSize, seed, 0);
-    int numBatches = sampler.batchesPerEpoch();
+    BatchStream batches = new BatchStream(BlockSource.of(block), batchSize, seed, 0);
+    int numBatches = 12 / batchSize;
 
     double[] mean = new double[weights.length];
     double[] gradient = RandomBlocks.vector(random, weights.length, 9); // must be overwritten
     for (int b = 0; b < numBatches; b++) {
-      int from = sampler.seek(epoch * numBatches + b);
-      objective.batchGradient(block, sampler.rows(), from, from + batchSize, weights, gradient);
+      objective.batchGradient(batches, epoch * numBatches + b, 1, weights, gradient);
       for (int j = 0; j < mean.length; j++) {
         mean[j] += gradient[j] / numBatches;
       }

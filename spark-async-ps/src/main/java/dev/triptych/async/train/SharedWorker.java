@@ -2,7 +2,6 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.worker.MiniBatch;
 import dev.triptych.async.worker.SharedWeights.SingleExamples;
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.model.LinearModel;
@@ -94,7 +93,7 @@ final class SharedWorker {
             model,
             shared.objective.regularizer(),
             worker.rows().block(0),
-            new BatchSampler((int) worker.rows().numRows(), 1, run.seed(), worker.index()),
+            sampler,
             shared.weights.live(),
             frequency)
         : null;

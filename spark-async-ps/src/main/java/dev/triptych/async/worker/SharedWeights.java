@@ -1,6 +1,6 @@
 package dev.triptych.async.worker;
 
-import dev.triptych.core.data.BatchSampler;
+import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureFrequency;
 import dev.triptych.core.model.LinearModel;
@@ -82,12 +82,12 @@ public final class SharedWeights {
       LinearModel model,
       Regularizer regularizer,
       ExampleBlock block,
-      BatchSampler sampler,
+      BatchStream sampler,
       double[] weights,
       FeatureFrequency frequency) {
     /** The example of a worker's step. */
     public int row(long step) {
-      return sampler.rows()[sampler.seek(step)];
+      return sampler.row(step);
     }
 
     /** The derivative of an example's loss: the gradient of every weight that its row touches. */

@@ -2,7 +2,6 @@ package dev.triptych.async.train;
 
 import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Optimizer;
@@ -13,6 +12,7 @@ import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.Steps;
 import dev.triptych.core.training.Stragglers;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.testing.BatchSampler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

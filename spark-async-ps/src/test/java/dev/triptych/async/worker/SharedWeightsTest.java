@@ -3,7 +3,6 @@ package dev.triptych.async.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.worker.SharedWeights.SingleExamples;
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.BlockSource;
 import dev.triptych.core.data.ExampleBlock;
@@ -17,6 +16,7 @@ import dev.triptych.core.optimizer.AdaGrad;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OptimizerState;
 import dev.triptych.core.optimizer.Sgd;
+import dev.triptych.testing.BatchSampler;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -106,7 +106,7 @@ class SharedWeightsTest {
               model,
               objective.regularizer(),
               block,
-              new BatchSampler(ROWS, 1, SEED, 0),
+              new BatchStream(BlockSource.of(block), 1, SEED, 0),
               weights,
               frequency(block));
       for (long step = 0; step < STEPS; step++) {

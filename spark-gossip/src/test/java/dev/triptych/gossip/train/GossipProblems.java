@@ -2,7 +2,6 @@ package dev.triptych.gossip.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.SquaredLoss;
@@ -25,6 +24,7 @@ import dev.triptych.gossip.mixing.MixingSequences;
 import dev.triptych.gossip.topology.Topologies;
 import dev.triptych.gossip.topology.Topology;
 import dev.triptych.spark.rdd.BlockStore;
+import dev.triptych.testing.BatchSampler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

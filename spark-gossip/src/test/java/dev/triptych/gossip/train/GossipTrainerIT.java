@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.core.InvalidInputException;
-import dev.triptych.core.data.BatchSampler;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Adam;
@@ -31,6 +30,7 @@ import dev.triptych.gossip.topology.TopologyFile;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.DataLoader;
 import dev.triptych.spark.data.TrainingData;
+import dev.triptych.testing.BatchSampler;
 import dev.triptych.testing.GeneratedData;
 import dev.triptych.testing.SparkSessions;
 import java.util.List;

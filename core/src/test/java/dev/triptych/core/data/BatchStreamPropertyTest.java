@@ -5,29 +5,32 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 
-class BatchSamplerPropertyTest {
+class BatchStreamPropertyTest {
   @Property(tries = 300, seed = "1")
   void everyEpochVisitsDistinctRows(
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 60) int numRows,
       @ForAll @IntRange(min = 1, max = 60) int batchSize,
       @ForAll @LongRange(min = 0, max = 1000) long epoch) {
-    BatchSampler sampler = new BatchSampler(numRows, batchSize, seed, 2);
+    BatchStream sampler = stream(numRows, batchSize, seed, 2);
+    long batchesPerEpoch = numRows / sampler.batchSize();
     BitSet visited = new BitSet();
-    for (int b = 0; b < sampler.batchesPerEpoch(); b++) {
-      for (int row : batch(sampler, epoch * sampler.batchesPerEpoch() + b)) {
+    for (int b = 0; b < batchesPerEpoch; b++) {
+      for (int row : batch(sampler, epoch * batchesPerEpoch + b)) {
         assertThat(row).isBetween(0, numRows - 1);
         assertThat(visited.get(row)).as("row %d twice", row).isFalse();
         visited.set(row);
       }
     }
-    assertThat(visited.cardinality()).isEqualTo(numRows - numRows % sampler.batchSize());
+    assertThat(visited.cardinality()).isEqualTo(batchesPerEpoch * sampler.batchSize());
   }
 
   @Property(tries = 200, seed = "2")
@@ -36,15 +39,15 @@ class BatchSamplerPropertyTest {
       @ForAll @IntRange(min = 0, max = 9) int worker,
       @ForAll @IntRange(min = 1, max = 12) int batchSize,
       @ForAll @IntRange(min = 0, max = 99) int step) {
-    BatchSampler sequential = new BatchSampler(30, batchSize, seed, worker);
+    BatchStream sequential = stream(30, batchSize, seed, worker);
     for (int t = 0; t < step; t++) {
-      sequential.seek(t);
+      batch(sequential, t);
     }
-    BatchSampler retried = new BatchSampler(30, batchSize, seed, worker);
-    retried.seek(step + 50L);
+    BatchStream retried = stream(30, batchSize, seed, worker);
+    batch(retried, step + 50L);
     assertThat(batch(retried, step))
         .containsExactly(batch(sequential, step))
-        .containsExactly(batch(new BatchSampler(30, batchSize, seed, worker), step));
+        .containsExactly(batch(stream(30, batchSize, seed, worker), step));
   }
 
   @Property(tries = 200, seed = "3")
@@ -63,9 +66,9 @@ class BatchSamplerPropertyTest {
   void everyRowIsEquallyLikelyInTheFirstBatch() {
     int[] counts = new int[10];
     int numEpochs = 10_000;
-    BatchSampler sampler = new BatchSampler(10, 2, 42, 0);
+    BatchStream sampler = stream(10, 2, 42, 0);
     for (int epoch = 0; epoch < numEpochs; epoch++) {
-      for (int row : batch(sampler, (long) epoch * sampler.batchesPerEpoch())) {
+      for (int row : batch(sampler, 5L * epoch)) {
         counts[row]++;
       }
     }
@@ -78,35 +81,39 @@ class BatchSamplerPropertyTest {
   @Example
   void batchSizeZeroOrTooLargeMeansAllRowsInTheirOwnOrder() {
     for (int batchSize : new int[] {0, 5, 6}) {
-      BatchSampler sampler = new BatchSampler(5, batchSize, 1, 0);
+      BatchStream sampler = stream(5, batchSize, 1, 0);
       assertThat(sampler.batchSize()).isEqualTo(5);
-      assertThat(sampler.batchesPerEpoch()).isEqualTo(1);
+
       assertThat(batch(sampler, 17)).containsExactly(0, 1, 2, 3, 4);
     }
   }
 
   @Example
   void stepsBeyondTheIntegersStillHaveABatch() {
-    assertThat(batch(new BatchSampler(10, 3, 1, 0), 3_000_000_000L))
-        .hasSize(3)
-        .doesNotHaveDuplicates();
+    assertThat(batch(stream(10, 3, 1, 0), 3_000_000_000L)).hasSize(3).doesNotHaveDuplicates();
   }
 
   @Example
   void aWorkerWithoutExamplesIsRefusedByName() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> new BatchSampler(0, 1, 1, 3))
+        .isThrownBy(() -> stream(0, 1, 1, 3))
         .withMessageContaining("worker 3");
   }
 
-  private static int[] batch(BatchSampler sampler, long step) {
-    int from = sampler.seek(step);
-    return Arrays.copyOfRange(sampler.rows(), from, from + sampler.batchSize());
+  private static BatchStream stream(int numRows, int batchSize, long seed, int worker) {
+    ExampleBlock block = ExampleBlock.dense(0, new double[numRows], new double[0]);
+    return new BatchStream(BlockSource.of(block), batchSize, seed, worker);
+  }
+
+  private static int[] batch(BatchStream sampler, long step) {
+    IntStream.Builder batch = IntStream.builder();
+    sampler.forEach(step, (block, rows, from, to) -> Arrays.stream(rows, from, to).forEach(batch));
+    return batch.build().toArray();
   }
 
   private static int[] epochOrder(long seed, int worker, long epoch) {
-    BatchSampler sampler = new BatchSampler(40, 1, seed, worker);
-    sampler.seek(epoch * 40);
-    return sampler.rows().clone();
+    return LongStream.range(epoch * 40, epoch * 40 + 40)
+        .mapToInt(stream(40, 1, seed, worker)::row)
+        .toArray();
   }
 }
