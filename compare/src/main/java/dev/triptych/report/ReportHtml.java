@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.RunsFile.Staleness;
 import java.io.IOException;
@@ -166,7 +165,7 @@ final class ReportHtml {
       DelayRule rule;
       double initial;
       try {
-        rule = DelayRules.parse(words);
+        rule = DelayRule.parse(words);
         initial = Double.parseDouble(stepSize);
       } catch (IllegalArgumentException e) {
         return null; // written by a version that had other rules

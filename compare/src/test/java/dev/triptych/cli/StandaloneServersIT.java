@@ -6,7 +6,7 @@ import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
@@ -130,7 +130,7 @@ class StandaloneServersIT {
               99,
               1,
               4,
-              DelayRules.none(),
+              DelayRule.none(),
               InitialWeights.zero()));
       ParameterClient[] workers = new ParameterClient[2];
       double[][] weights = new double[2][2];
@@ -209,7 +209,7 @@ class StandaloneServersIT {
         10,
         1,
         4,
-        DelayRules.none(),
+        DelayRule.none(),
         InitialWeights.zero());
   }
 

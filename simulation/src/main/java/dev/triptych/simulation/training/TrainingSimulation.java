@@ -1,6 +1,6 @@
 package dev.triptych.simulation.training;
 
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.RangePartition;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.protocol.ShardStatus;
@@ -81,7 +81,7 @@ public final class TrainingSimulation {
         perClock * scenario.clocks(),
         scenario.clocks(),
         8,
-        DelayRules.none(),
+        DelayRule.none(),
         InitialWeights.zero());
   }
 

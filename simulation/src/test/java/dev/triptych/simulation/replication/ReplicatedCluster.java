@@ -3,7 +3,7 @@ package dev.triptych.simulation.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
@@ -103,7 +103,7 @@ final class ReplicatedCluster {
             budget,
             5,
             4,
-            DelayRules.none(),
+            DelayRule.none(),
             InitialWeights.zero());
     List<String> primaries = new ArrayList<>();
     for (int server = 0; server < numServers; server++) {

@@ -1,7 +1,6 @@
 package dev.triptych.async.protocol;
 
 import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.core.codec.RecordCodec.MessagePart;
@@ -35,7 +34,7 @@ final class MessageParts {
           RecordCodec.of(DelayRuleRecord.class)
               .as(
                   (DelayRule rule) -> new DelayRuleRecord(rule.toString()),
-                  read -> DelayRules.parse(read.text())),
+                  read -> DelayRule.parse(read.text())),
           StalenessHistogram.class,
           RecordCodec.of(StalenessRecord.class)
               .as(

@@ -1,7 +1,6 @@
 package dev.triptych.async.shard;
 
 import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
@@ -42,7 +41,7 @@ class Steps {
     this.workers = workers;
     this.record = record;
     // Under bsp no gradient is old.
-    this.rule = settings.consistency().averagesClocks() ? DelayRules.none() : settings.delayRule();
+    this.rule = settings.consistency().averagesClocks() ? DelayRule.none() : settings.delayRule();
   }
 
   /** As the settings say. */
@@ -117,7 +116,7 @@ class Steps {
 
   /** Without a rule the state has no list of sent weights, not even an empty one. */
   void read(StateReader in) throws IOException {
-    if (rule.equals(DelayRules.none())) {
+    if (rule.equals(DelayRule.none())) {
       return;
     }
     int length = settings.length();
@@ -130,7 +129,7 @@ class Steps {
   }
 
   void writeTo(StateWriter out) throws IOException {
-    if (!rule.equals(DelayRules.none())) {
+    if (!rule.equals(DelayRule.none())) {
       SENT.writeAll(sent.values(), out);
     }
   }

@@ -1,7 +1,7 @@
 package dev.triptych.async.stored;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request.Pull;
@@ -109,7 +109,7 @@ public final class LegacyShardReader {
           in.getLong(),
           in.getLong(),
           in.getInt(),
-          DelayRules.parse(readString(in)),
+          DelayRule.parse(readString(in)),
           InitialWeights.zero());
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
       throw new DamagedStateException("its settings are malformed");
@@ -155,7 +155,7 @@ public final class LegacyShardReader {
         previous.writeTo(out);
       }
       writeAll(Push.class, pending);
-    } else if (!settings.delayRule().equals(DelayRules.none())) {
+    } else if (!settings.delayRule().equals(DelayRule.none())) {
       writeAll(SentWeights.class, sent);
     }
   }

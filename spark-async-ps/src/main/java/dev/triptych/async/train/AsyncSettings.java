@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.worker.Traffic;
 import dev.triptych.core.InvalidInputException;
@@ -103,7 +102,7 @@ public record AsyncSettings(
         placement,
         consistency,
         Traffic.plain(),
-        DelayRules.none(),
+        DelayRule.none(),
         Durability.of(null, null),
         Transport.SOCKET,
         null);

@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.worker.SharedWeights;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.OptionName;
@@ -46,7 +45,7 @@ public enum Transport implements OptionName {
         Setting.CONSISTENCY,
         consistency.kind().optionName());
     require(
-        delayRule.equals(DelayRules.none()),
+        delayRule.equals(DelayRule.none()),
         "%s %s: there are no delay rules in shared memory",
         Setting.TRANSPORT,
         optionName());

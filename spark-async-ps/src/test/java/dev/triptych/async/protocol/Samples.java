@@ -1,7 +1,7 @@
 package dev.triptych.async.protocol;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Answer.ShardCut;
 import dev.triptych.async.protocol.Answer.SnapshotSummary;
@@ -35,7 +35,7 @@ public final class Samples {
             5000,
             7,
             40,
-            DelayRules.parse("dc-asgd:0.5"),
+            DelayRule.parse("dc-asgd:0.5"),
             InitialWeights.zero());
     Selection keys = Selection.of(new int[] {0, 2});
     Selection range = Selection.range(0, 2).in(ValueFormat.FLOAT32);

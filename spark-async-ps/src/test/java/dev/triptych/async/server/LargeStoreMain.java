@@ -5,7 +5,7 @@ import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.AdaGrad;
@@ -120,7 +120,7 @@ final class LargeStoreMain {
         Long.MAX_VALUE,
         1,
         40,
-        DelayRules.none(),
+        DelayRule.none(),
         InitialWeights.zero());
   }
 

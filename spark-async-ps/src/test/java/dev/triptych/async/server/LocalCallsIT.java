@@ -9,7 +9,7 @@ import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.client.Shards;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Selection;
@@ -57,7 +57,7 @@ class LocalCallsIT {
                 1 << 20,
                 1 << 20,
                 4,
-                DelayRules.none(),
+                DelayRule.none(),
                 new InitialWeights.Given(new double[] {10, 20})));
   }
 

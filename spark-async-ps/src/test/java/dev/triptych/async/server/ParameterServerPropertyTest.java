@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.codahale.metrics.MetricRegistry;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Message;
@@ -43,7 +43,7 @@ class ParameterServerPropertyTest {
           100,
           1,
           4,
-          DelayRules.none(),
+          DelayRule.none(),
           InitialWeights.zero());
 
   @Property(tries = 200, seed = "1")
@@ -149,7 +149,7 @@ class ParameterServerPropertyTest {
             settings.budget(),
             settings.snapshotInterval(),
             (1 << 30) - 3,
-            DelayRules.none(),
+            DelayRule.none(),
             InitialWeights.zero());
     ByteBuffer request = Message.encode(new Request.OpenRun(huge).to(open.to()));
     try (ParameterServer host = new ParameterServer(64L << 20, new MetricRegistry())) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.codahale.metrics.MetricRegistry;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Message;
@@ -131,7 +131,7 @@ class ParameterServerTest {
         100,
         1,
         4,
-        DelayRules.none(),
+        DelayRule.none(),
         new InitialWeights.Drawn(1, 0, 1, 0, List.of(new InitialWeights.Range(length, 0.1))));
   }
 

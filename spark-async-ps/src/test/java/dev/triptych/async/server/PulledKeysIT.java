@@ -7,7 +7,7 @@ import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.optimizer.Sgd;
@@ -58,7 +58,7 @@ class PulledKeysIT {
               1 << 20,
               1 << 20,
               4,
-              DelayRules.none(),
+              DelayRule.none(),
               InitialWeights.zero()));
       long before = endpoint.bytesSent();
       ParameterClient client = new ParameterClient(endpoint, run, 0, 0, MAX_WAIT);

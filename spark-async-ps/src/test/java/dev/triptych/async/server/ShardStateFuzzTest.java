@@ -3,7 +3,7 @@ package dev.triptych.async.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Selection;
@@ -40,7 +40,7 @@ class ShardStateFuzzTest extends FuzzTarget {
             500,
             1,
             4,
-            DelayRules.parse(delayRule),
+            DelayRule.parse(delayRule),
             InitialWeights.zero());
     ShardState state = new ShardState(settings, 0, 0, new ShardMachine<>(settings));
     Gradient gradient = Gradient.sparse(new int[] {0, 2}, new double[] {4, 5});

@@ -11,7 +11,7 @@ import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.ParameterServerException;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Samples;
@@ -257,7 +257,7 @@ class StandaloneSecurityIT {
         1_000_000,
         1000,
         4,
-        DelayRules.none(),
+        DelayRule.none(),
         InitialWeights.zero());
   }
 

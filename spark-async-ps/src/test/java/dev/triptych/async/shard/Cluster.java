@@ -2,7 +2,6 @@ package dev.triptych.async.shard;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
@@ -67,7 +66,7 @@ final class Cluster {
         optimizer,
         stepSize,
         consistency,
-        DelayRules.none(),
+        DelayRule.none(),
         budget,
         sparse,
         gradientOf);

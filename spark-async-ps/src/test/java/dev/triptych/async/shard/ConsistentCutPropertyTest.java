@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.ShardCut;
 import dev.triptych.async.protocol.Gradient;
@@ -135,7 +135,7 @@ class ConsistentCutPropertyTest {
                     1_000_000,
                     1000,
                     4,
-                    DelayRules.none(),
+                    DelayRule.none(),
                     InitialWeights.zero())));
       }
       workers = new Worker[numWorkers];

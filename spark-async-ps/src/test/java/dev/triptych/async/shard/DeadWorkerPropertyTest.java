@@ -3,7 +3,7 @@ package dev.triptych.async.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request;
@@ -153,7 +153,7 @@ class DeadWorkerPropertyTest {
         1_000_000,
         1000,
         4,
-        DelayRules.none(),
+        DelayRule.none(),
         InitialWeights.zero());
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Selection;
@@ -177,7 +177,7 @@ class DelayRulePropertyTest {
             new Sgd(),
             StepSize.constant(stepSize),
             consistency,
-            DelayRules.parse(rule),
+            DelayRule.parse(rule),
             budget,
             false,
             gradientOf);
@@ -206,7 +206,7 @@ class DelayRulePropertyTest {
             1_000_000,
             1000,
             4,
-            DelayRules.parse(rule),
+            DelayRule.parse(rule),
             InitialWeights.zero()));
   }
 

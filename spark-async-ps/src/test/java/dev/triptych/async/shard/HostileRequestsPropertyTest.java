@@ -3,7 +3,7 @@ package dev.triptych.async.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
@@ -59,7 +59,7 @@ class HostileRequestsPropertyTest {
                 random.nextInt(1, 400),
                 2,
                 4,
-                DelayRules.none(),
+                DelayRule.none(),
                 InitialWeights.zero()));
     owed.clear();
     tokens = 0;
@@ -107,7 +107,7 @@ class HostileRequestsPropertyTest {
                 100,
                 1,
                 4,
-                DelayRules.none(),
+                DelayRule.none(),
                 InitialWeights.zero()));
     assertThat(refusal(machine, Gradient.dense(new double[3])))
         .isEqualTo("the gradient of worker 2 has 3 values, the slice 4");

@@ -3,7 +3,7 @@ package dev.triptych.async.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.RunPhase;
@@ -222,7 +222,7 @@ class ShardMachineTest {
             budget,
             2,
             100,
-            DelayRules.none(),
+            DelayRule.none(),
             InitialWeights.zero()));
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer;
 import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.Gradient;
@@ -124,7 +124,7 @@ class ShardStatePropertyTest {
         60,
         1,
         6,
-        DelayRules.parse("dc-asgd"),
+        DelayRule.parse("dc-asgd"),
         InitialWeights.zero());
   }
 
@@ -189,7 +189,7 @@ class ShardStatePropertyTest {
         60,
         1 + random.nextInt(2),
         6,
-        DelayRules.parse(
+        DelayRule.parse(
             List.of("none", "inverse", "ringmaster:2", "dc-asgd").get(random.nextInt(4))),
         InitialWeights.zero());
   }

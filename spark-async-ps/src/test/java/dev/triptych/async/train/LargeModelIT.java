@@ -3,7 +3,7 @@ package dev.triptych.async.train;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.plugin.TriptychPlugin;
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.data.ExampleBlock;
@@ -78,7 +78,7 @@ class LargeModelIT {
                         2,
                         Deployment.EXECUTORS,
                         Consistency.asp()),
-                    DelayRules.none(),
+                    DelayRule.none(),
                     Transport.SOCKET,
                     WeightsSink.none()),
                 ProgressListener.SILENT);

@@ -3,7 +3,7 @@ package dev.triptych.async.train;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Selection;
@@ -32,7 +32,7 @@ class ProgressLineTest {
                 1000,
                 1,
                 4,
-                DelayRules.none(),
+                DelayRule.none(),
                 InitialWeights.zero()));
     ProgressLine line = new ProgressLine(10_000_000_000L, 100, 2.5, 0);
     assertThat(line.isDue(10 * SECOND - 1)).isFalse();

@@ -8,7 +8,7 @@ import dev.triptych.async.client.DriverClient;
 import dev.triptych.async.client.ParameterClient;
 import dev.triptych.async.client.RunLocation;
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.server.ParameterServer;
@@ -107,7 +107,7 @@ class ServedEvaluationIT {
         1_000_000,
         1,
         40,
-        DelayRules.none(),
+        DelayRule.none(),
         InitialWeights.zero());
   }
 

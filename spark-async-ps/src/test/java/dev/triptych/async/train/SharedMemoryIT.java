@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.loss.LogisticLoss;
@@ -219,7 +219,7 @@ class SharedMemoryIT {
     assertRefused(
         Problems.with(
             AsyncSettings.of(sgd, 1, Deployment.DRIVER, Consistency.asp()),
-            DelayRules.parse("inverse"),
+            DelayRule.parse("inverse"),
             Transport.SOCKET,
             null),
         "delay rules");
@@ -254,7 +254,7 @@ class SharedMemoryIT {
         blocks,
         Problems.with(
             AsyncSettings.of(run, 1, Deployment.DRIVER, Consistency.asp()),
-            DelayRules.none(),
+            DelayRule.none(),
             transport,
             null));
   }

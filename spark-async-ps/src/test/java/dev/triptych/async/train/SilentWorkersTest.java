@@ -3,7 +3,7 @@ package dev.triptych.async.train;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.async.consistency.Consistency;
-import dev.triptych.async.consistency.DelayRules;
+import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Gradient;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Selection;
@@ -38,7 +38,7 @@ class SilentWorkersTest {
             1000,
             10,
             4,
-            DelayRules.none(),
+            DelayRule.none(),
             InitialWeights.zero()));
   }
 

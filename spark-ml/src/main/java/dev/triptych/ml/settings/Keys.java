@@ -13,7 +13,6 @@ import static dev.triptych.ml.settings.Domain.named;
 
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRule;
-import dev.triptych.async.consistency.DelayRules;
 import dev.triptych.async.protocol.ValueFormat;
 import dev.triptych.async.train.Deployment;
 import dev.triptych.async.train.Transport;
@@ -379,10 +378,10 @@ public final class Keys {
               "steps a worker may be ahead of the slowest (>= 0) under consistency ssp");
 
   public static final Key<DelayRule> DELAY_RULE =
-      key(Setting.DELAY_RULE, Domain.of(DelayRules::parse))
-          .withDefault(DelayRules.none())
+      key(Setting.DELAY_RULE, Domain.of(DelayRule::parse))
+          .withDefault(DelayRule.none())
           .in(ASYNC)
-          .forWorkersExcept(DelayRules.none())
+          .forWorkersExcept(DelayRule.none())
           .withOption(
               "RULE",
               "Staleness-aware update rule: none, inverse, mishchenko, koloskova[:L], ringmaster:R, dc-asgd[:LAMBDA] or drop:BOUND (default: none).");

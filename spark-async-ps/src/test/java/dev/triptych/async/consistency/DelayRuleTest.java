@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class DelayRulesTest {
+class DelayRuleTest {
 
   /** α = 0.5 now, α(0) = 2, n = 4. */
   @ParameterizedTest
@@ -29,16 +29,16 @@ class DelayRulesTest {
     "drop:3,      3, 0.5",
   })
   void everyRuleFollowsItsFormula(String rule, long delay, double expected) {
-    assertThat(DelayRules.parse(rule).stepSize(0.5, 2, delay, 4)).isEqualTo(expected);
-    assertThat(DelayRules.parse(rule).discards(delay)).isFalse();
+    assertThat(DelayRule.parse(rule).stepSize(0.5, 2, delay, 4)).isEqualTo(expected);
+    assertThat(DelayRule.parse(rule).discards(delay)).isFalse();
   }
 
   @Test
   void ringmasterDiscardsFromItsThresholdAndDropBeyondItsBound() {
-    assertThat(DelayRules.parse("ringmaster:3").discards(2)).isFalse();
-    assertThat(DelayRules.parse("ringmaster:3").discards(3)).isTrue();
-    assertThat(DelayRules.parse("drop:3").discards(3)).isFalse();
-    assertThat(DelayRules.parse("drop:3").discards(4)).isTrue();
+    assertThat(DelayRule.parse("ringmaster:3").discards(2)).isFalse();
+    assertThat(DelayRule.parse("ringmaster:3").discards(3)).isTrue();
+    assertThat(DelayRule.parse("drop:3").discards(3)).isFalse();
+    assertThat(DelayRule.parse("drop:3").discards(4)).isTrue();
   }
 
   @ParameterizedTest
@@ -54,7 +54,7 @@ class DelayRulesTest {
         "drop:0"
       })
   void aRuleIsParsedFromItsOwnWordsAndLeavesFreshGradientsAlone(String words) {
-    DelayRule rule = DelayRules.parse(words);
+    DelayRule rule = DelayRule.parse(words);
     assertThat(rule).hasToString(words);
     assertThat(rule.stepSize(0.5, 2, 0, 1)).isEqualTo(0.5);
     assertThat(rule.discards(0)).isFalse();
@@ -78,6 +78,6 @@ class DelayRulesTest {
         "koloskova:Infinity"
       })
   void wordsThatAreNoRuleAreRefused(String words) {
-    assertThatIllegalArgumentException().isThrownBy(() -> DelayRules.parse(words));
+    assertThatIllegalArgumentException().isThrownBy(() -> DelayRule.parse(words));
   }
 }
