@@ -422,7 +422,7 @@ final class ReplicatedCluster {
             deliver(
                 target.address,
                 node.name,
-                primary -> hosted.replica.refuseState(follower, command.epoch()));
+                primary -> hosted.replica.refuseState(follower, command.epoch(), "full"));
             return;
           }
           if (there == null || there.replica.epoch() < command.epoch()) {
@@ -501,10 +501,7 @@ final class ReplicatedCluster {
       Answer.Reason reason = node.leaving ? Answer.Reason.LEAVING : Answer.Reason.UNKNOWN_RUN;
       return new Answer.Rejected(reason, "not here");
     }
-    Replica<Token, Answer> replica = hosted.replica;
-    List<String> inSync = replica.followers().stream().filter(replica::isInSync).toList();
-    return new Answer.ReplicaState(
-        replica.role(), replica.epoch(), inSync, replica.refusing(), "full", node.leaving);
+    return hosted.replica.state().leaving(node.leaving);
   }
 
   // --- The network ---

@@ -22,8 +22,9 @@ public sealed interface Message permits Message.ShardRequest, Answer {
   }
 
   /** How a record is written that is no message, but holds what messages hold. */
-  static <T> RecordCodec<T> codecOf(Class<T> type) {
-    return RecordCodec.of(type, MessageParts.PARTS);
+  @SuppressWarnings("unchecked")
+  static <T> RecordCodec<T> codecOf(Class<? extends T> type) {
+    return (RecordCodec<T>) MessageParts.CODECS.get(type);
   }
 
   /**

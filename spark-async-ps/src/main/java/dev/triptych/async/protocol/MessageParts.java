@@ -49,6 +49,14 @@ final class MessageParts {
 
   static final RecordCodec<Frame> CODEC = RecordCodec.of(Frame.class, PARTS);
 
+  static final ClassValue<RecordCodec<?>> CODECS =
+      new ClassValue<>() {
+        @Override
+        protected RecordCodec<?> computeValue(Class<?> type) {
+          return RecordCodec.of(type, PARTS);
+        }
+      };
+
   private MessageParts() {}
 
   /** A message behind its version. */

@@ -51,7 +51,7 @@ final class Replication {
   private final ParameterServer server;
   private final Executor owner;
   private final Set<String> pausing = new HashSet<>();
-  private String refusal = "";
+
   private int numUnsent;
   private volatile ReplicaState state;
 
@@ -64,7 +64,7 @@ final class Replication {
     this.replica = replica;
     this.server = server;
     this.owner = owner;
-    state = currentState();
+    state = replica.state();
   }
 
   Replica<Caller, Runnable> replica() {
@@ -78,13 +78,7 @@ final class Replication {
 
   /** Tells other threads what has changed. */
   void publish() {
-    state = currentState();
-  }
-
-  private ReplicaState currentState() {
-    List<String> inSync = replica.followers().stream().filter(replica::isInSync).toList();
-    return new ReplicaState(
-        replica.role(), replica.epoch(), inSync, replica.refusing(), refusal, false);
+    state = replica.state();
   }
 
   /**
@@ -207,9 +201,9 @@ final class Replication {
     Rejected rejected = answer instanceof Rejected refused ? refused : null;
     boolean isFinal = rejected != null && rejected.reason() == Reason.INVALID;
     if (isFinal || System.nanoTime() - lastTaken > MAX_SILENCE.toNanos()) {
-      refusal = rejected == null ? String.valueOf(failure) : rejected.message();
+      String refusal = rejected == null ? String.valueOf(failure) : rejected.message();
       LOG.warn("{}: {} did not accept the state: {}", id, to.follower(), refusal);
-      replica.refuseState(to.follower(), to.epoch());
+      replica.refuseState(to.follower(), to.epoch(), refusal);
     } else {
       later(
           () -> {

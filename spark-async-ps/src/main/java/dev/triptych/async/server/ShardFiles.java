@@ -57,9 +57,7 @@ final class ShardFiles {
     Path unfinished = Files.createTempFile(folder, "unfinished-", ".tmp");
     try {
       try (OutputStream out = Files.newOutputStream(unfinished)) {
-        for (byte[] part : state.all()) {
-          out.write(part);
-        }
+        state.open().transferTo(out);
       }
       Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {

@@ -26,10 +26,6 @@ final class ShardMemory {
       this.shard = shard;
     }
 
-    long bytes() {
-      return bytes;
-    }
-
     void set(long newBytes) {
       allocatedBytes.addAndGet(newBytes - bytes);
       bytes = newBytes;

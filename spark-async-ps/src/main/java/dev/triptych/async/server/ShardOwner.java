@@ -9,14 +9,9 @@ import dev.triptych.async.protocol.Message.ShardId;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.async.shard.Replica;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -56,7 +51,7 @@ final class ShardOwner {
   private final ReplicaState firstRole;
   private final ShardMemory.Share memory;
   private final LinkedBlockingQueue<Task> queue = new LinkedBlockingQueue<>();
-  private final List<InputStream> receivedParts = new ArrayList<>();
+
   private final AtomicLong leaseRounds = new AtomicLong();
   private final Thread thread;
 
@@ -67,6 +62,7 @@ final class ShardOwner {
   private volatile @Nullable Path saveIn;
   private volatile boolean saveFailed;
   private volatile Rejected refusal;
+  private ShardState.Parts received = new ShardState.Parts();
 
   /** Something to do on the owner's thread, and who is refused if that never happens. */
   private record Task(Caller caller, Runnable action) {}
@@ -233,22 +229,21 @@ final class ShardOwner {
   /** Takes the parts of a state, in order; a first part begins anew. */
   private void receive(Request.Install part, Caller caller) {
     if (part.offset() == 0) {
-      receivedParts.clear();
+      received = new ShardState.Parts();
       memory.set(0);
     }
-    long received = memory.bytes() + part.part().length;
+    long end = part.offset() + part.part().length;
     if (memory.lacks(part.total() - part.offset())) {
       giveUp(memory.refusal());
-    } else if (part.offset() != memory.bytes() || received > part.total()) {
+    } else if (part.offset() != received.total() || end > part.total()) {
       caller.answer(new Rejected(Reason.OUT_OF_ORDER, "an earlier part is missing"));
       return;
     } else {
-      receivedParts.add(new ByteArrayInputStream(part.part()));
-      memory.set(received);
-      if (received == part.total()) {
-        load(
-            () -> ShardState.read(new SequenceInputStream(Collections.enumeration(receivedParts))));
-        receivedParts.clear();
+      received.write(part.part(), 0, part.part().length);
+      memory.set(end);
+      if (end == part.total()) {
+        load(() -> ShardState.read(received.open()));
+        received = new ShardState.Parts();
         renewLease(MAX_LOADING);
       }
     }

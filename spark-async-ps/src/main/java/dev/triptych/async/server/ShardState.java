@@ -1,11 +1,10 @@
 package dev.triptych.async.server;
 
-import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.ShardSettings;
+import dev.triptych.async.shard.SavedRecords;
 import dev.triptych.async.shard.ShardMachine;
 import dev.triptych.async.stored.LegacyShardReader;
 import dev.triptych.core.codec.DamagedStateException;
-import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.core.codec.StateReader;
 import dev.triptych.core.codec.StateWriter;
 import dev.triptych.core.model.InitialWeights;
@@ -16,10 +15,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.DoubleBuffer;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record ShardState(
     ShardSettings settings, long nextIndex, long now, ShardMachine<Caller> machine) {
-  private static final int MAX_HEAD_BYTES = 1 << 16;
-  private static final RecordCodec<Head> HEAD = Message.codecOf(Head.class);
 
   private record Head(ShardSettings settings, long nextIndex, long now) {}
 
@@ -50,8 +45,8 @@ public record ShardState(
       OutputStream buffered = new BufferedOutputStream(parts, Parts.LENGTH);
       StateWriter out = new StateWriter(buffered);
       // The machine has the weights; where they started, perhaps at a large vector, is past.
-      Head head = new Head(settings.with(settings.length(), InitialWeights.zero()), nextIndex, now);
-      out.putBytes(HEAD.encode(head).array());
+      ShardSettings plain = settings.with(settings.length(), InitialWeights.zero());
+      SavedRecords.write(new Head(plain, nextIndex, now), out);
       machine.writeTo(out);
       out.finish();
       buffered.flush();
@@ -68,12 +63,9 @@ public record ShardState(
       if (in.isLegacy()) {
         Parts current = new Parts();
         LegacyShardReader.translate(in, new StateWriter(current));
-        return read(
-            new SequenceInputStream(
-                Collections.enumeration(
-                    current.all().stream().map(ByteArrayInputStream::new).toList())));
+        return read(current.open());
       }
-      Head head = HEAD.decode(ByteBuffer.wrap(in.readBytes(MAX_HEAD_BYTES)));
+      Head head = SavedRecords.read(Head.class, in);
       ShardMachine<Caller> machine = ShardMachine.read(head.settings(), Caller.NOBODY, in);
       in.finish();
       return new ShardState(head.settings(), head.nextIndex(), head.now(), machine);
@@ -110,9 +102,10 @@ public record ShardState(
       return total;
     }
 
-    /** All parts, in order. */
-    Collection<byte[]> all() {
-      return parts.values();
+    /** Returns all bytes, in order. */
+    InputStream open() {
+      return new SequenceInputStream(
+          Collections.enumeration(parts.values().stream().map(ByteArrayInputStream::new).toList()));
     }
 
     /** The part that begins at {@code offset}, or null if none does. */

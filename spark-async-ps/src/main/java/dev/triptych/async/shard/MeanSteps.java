@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * whoever is there has pushed. What the dead had pushed before counts as well.
  */
 final class MeanSteps extends Steps {
-  private static final SavedRecords<Push> PUSH = SavedRecords.of(Push.class);
 
   private final Map<Integer, Push> pushes = new TreeMap<>();
   private @Nullable PagedVector previousWeights;
@@ -70,7 +69,7 @@ final class MeanSteps extends Steps {
   void read(StateReader in) throws IOException {
     int length = settings.length();
     previousWeights = in.readBoolean() ? PagedVector.read(in, length) : null;
-    for (Push push : PUSH.readAll(in, settings.numWorkers())) {
+    for (Push push : SavedRecords.readAll(Push.class, in, settings.numWorkers())) {
       SavedRecords.require(push.gradient().fits(length), "a gradient that does not fit");
       pushes.put(push.worker(), push);
     }
@@ -82,6 +81,6 @@ final class MeanSteps extends Steps {
     if (previousWeights != null) {
       previousWeights.writeTo(out);
     }
-    PUSH.writeAll(pushes.values(), out);
+    SavedRecords.writeAll(pushes.values(), out);
   }
 }

@@ -1,5 +1,6 @@
 package dev.triptych.async.shard;
 
+import dev.triptych.async.protocol.Answer.ReplicaState;
 import dev.triptych.async.protocol.Answer.Role;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.Request.Entry;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +52,7 @@ public final class Replica<T, R> {
   private long epoch;
   private long nextIndex;
   private long logBytes;
+  private String refusal = "";
 
   private Replica(long maxLogBytes, Role role, long epoch, long nextIndex) {
     this.maxLogBytes = maxLogBytes;
@@ -153,19 +156,12 @@ public final class Replica<T, R> {
   }
 
   /** The server does not take the state; the coordinator is to give it up. */
-  public void refuseState(String server, long followEpoch) {
+  public void refuseState(String server, long followEpoch, String why) {
     Follower follower = followers.get(server);
     if (follower != null && needsState(server, followEpoch)) {
       follower.refuses = true;
+      refusal = why;
     }
-  }
-
-  /** Followers that do not take the state. */
-  public List<String> refusing() {
-    return followers.entrySet().stream()
-        .filter(follower -> follower.getValue().refuses)
-        .map(Map.Entry::getKey)
-        .toList();
   }
 
   /**
@@ -187,10 +183,15 @@ public final class Replica<T, R> {
     return List.copyOf(followers.keySet());
   }
 
-  /** Whether a follower may be promoted: it has everything that was ever acknowledged. */
-  public boolean isInSync(String server) {
-    Follower follower = followers.get(server);
-    return follower != null && follower.counts && follower.acknowledged >= follower.inSyncFrom;
+  /** Returns what the coordinator needs to know of a server that stays. */
+  public ReplicaState state() {
+    // A follower in sync has everything that was ever acknowledged, and may be promoted.
+    List<String> inSync = followers(each -> each.counts && each.acknowledged >= each.inSyncFrom);
+    return new ReplicaState(role, epoch, inSync, followers(each -> each.refuses), refusal, false);
+  }
+
+  private List<String> followers(Predicate<Follower> wanted) {
+    return followers.keySet().stream().filter(name -> wanted.test(followers.get(name))).toList();
   }
 
   /**

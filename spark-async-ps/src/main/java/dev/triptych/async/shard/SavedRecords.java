@@ -2,7 +2,6 @@ package dev.triptych.async.shard;
 
 import dev.triptych.async.protocol.Message;
 import dev.triptych.core.codec.DamagedStateException;
-import dev.triptych.core.codec.RecordCodec;
 import dev.triptych.core.codec.StateReader;
 import dev.triptych.core.codec.StateWriter;
 import java.io.IOException;
@@ -11,17 +10,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Writes records into a saved state, each as its length and its bytes. */
-final class SavedRecords<R> {
-  private final RecordCodec<R> codec;
-
-  private SavedRecords(RecordCodec<R> codec) {
-    this.codec = codec;
-  }
-
-  static <R> SavedRecords<R> of(Class<R> type) {
-    return new SavedRecords<>(Message.codecOf(type));
-  }
+/** Writes records into a saved state, each as its length and its bytes. Internal. */
+public final class SavedRecords {
+  private SavedRecords() {}
 
   /**
    * @throws DamagedStateException unless what was read can be
@@ -32,21 +23,22 @@ final class SavedRecords<R> {
     }
   }
 
-  void write(R record, StateWriter out) throws IOException {
-    out.putBytes(codec.encode(record).array());
+  public static void write(Record record, StateWriter out) throws IOException {
+    out.putBytes(Message.<Record>codecOf(record.getClass()).encode(record).array());
   }
 
-  R read(StateReader in) throws IOException {
+  public static <R> R read(Class<R> type, StateReader in) throws IOException {
     try {
-      return codec.decode(ByteBuffer.wrap(in.readBytes(Integer.MAX_VALUE)));
+      return Message.<R>codecOf(type).decode(ByteBuffer.wrap(in.readBytes(Integer.MAX_VALUE)));
     } catch (IllegalArgumentException e) {
       throw new DamagedStateException(String.valueOf(e.getMessage()));
     }
   }
 
-  void writeAll(Collection<R> records, StateWriter out) throws IOException {
+  public static void writeAll(Collection<? extends Record> records, StateWriter out)
+      throws IOException {
     out.putInt(records.size());
-    for (R record : records) {
+    for (Record record : records) {
       write(record, out);
     }
   }
@@ -54,10 +46,10 @@ final class SavedRecords<R> {
   /**
    * @param most more are refused
    */
-  List<R> readAll(StateReader in, int most) throws IOException {
+  static <R> List<R> readAll(Class<R> type, StateReader in, int most) throws IOException {
     List<R> records = new ArrayList<>();
     for (int left = in.readCount(most); left > 0; left--) {
-      records.add(read(in));
+      records.add(read(type, in));
     }
     return records;
   }

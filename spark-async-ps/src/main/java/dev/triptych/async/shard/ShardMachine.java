@@ -43,9 +43,6 @@ import org.jspecify.annotations.Nullable;
  * @param <T> names the party that a reply goes to
  */
 public final class ShardMachine<T> extends ServerUpdate<T> {
-  private static final SavedRecords<WorkerTable> WORKERS = SavedRecords.of(WorkerTable.class);
-  private static final SavedRecords<ParkedPull.Saved> PARKED =
-      SavedRecords.of(ParkedPull.Saved.class);
 
   private final ShardSettings settings;
   private long longWaitSince = Long.MIN_VALUE;
@@ -71,9 +68,9 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
   public static <T> ShardMachine<T> read(ShardSettings settings, T nobody, StateReader in)
       throws IOException {
     int numWorkers = settings.numWorkers();
-    WorkerTable workers = WORKERS.read(in);
+    WorkerTable workers = SavedRecords.read(WorkerTable.class, in);
     SavedRecords.require(workers.fits(numWorkers, settings.length()), "workers of another run");
-    List<ParkedPull.Saved> waiting = PARKED.readAll(in, numWorkers);
+    List<ParkedPull.Saved> waiting = SavedRecords.readAll(ParkedPull.Saved.class, in, numWorkers);
     ShardMachine<T> machine =
         new ShardMachine<>(settings, workers, TrainingRecord.read(in, settings));
     for (ParkedPull.Saved saved : waiting) {
@@ -91,8 +88,8 @@ public final class ShardMachine<T> extends ServerUpdate<T> {
 
   /** Saves all of its state but the settings. */
   public void writeTo(StateWriter out) throws IOException {
-    WORKERS.write(workers, out);
-    PARKED.writeAll(parked.values().stream().map(ParkedPull::saved).toList(), out);
+    SavedRecords.write(workers, out);
+    SavedRecords.writeAll(parked.values().stream().map(ParkedPull::saved).toList(), out);
     record.writeTo(out);
     steps.writeTo(out);
   }

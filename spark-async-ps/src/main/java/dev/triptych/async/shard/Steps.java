@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * run ends even if all are discarded. It is no update: the version stays.
  */
 class Steps {
-  private static final SavedRecords<SentWeights> SENT = SavedRecords.of(SentWeights.class);
 
   final ShardSettings settings;
   final WorkerTable workers;
@@ -120,7 +119,7 @@ class Steps {
       return;
     }
     int length = settings.length();
-    for (SentWeights read : SENT.readAll(in, settings.numWorkers())) {
+    for (SentWeights read : SavedRecords.readAll(SentWeights.class, in, settings.numWorkers())) {
       SavedRecords.require(
           read.selection().fits(length) && read.values().length == read.selection().count(length),
           "sent weights that do not fit");
@@ -130,7 +129,7 @@ class Steps {
 
   void writeTo(StateWriter out) throws IOException {
     if (!rule.equals(DelayRule.none())) {
-      SENT.writeAll(sent.values(), out);
+      SavedRecords.writeAll(sent.values(), out);
     }
   }
 

@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class TrainingRecord {
   private static final DoubleBuffer NO_WEIGHTS = DoubleBuffer.allocate(0);
-  private static final SavedRecords<Saved> SAVED = SavedRecords.of(Saved.class);
 
   private final ShardSettings settings;
   private final Shard shard;
@@ -73,7 +72,7 @@ final class TrainingRecord {
   }
 
   static TrainingRecord read(StateReader in, ShardSettings settings) throws IOException {
-    Saved saved = SAVED.read(in);
+    Saved saved = SavedRecords.read(Saved.class, in);
     SavedRecords.require(saved.counts().length == Counter.values().length, "other counters");
     Shard shard = Shard.read(in, settings.length(), settings.optimizer());
     return new TrainingRecord(
@@ -81,7 +80,8 @@ final class TrainingRecord {
   }
 
   void writeTo(StateWriter out) throws IOException {
-    SAVED.write(new Saved(gate, budget, numExamples, divergedAtUpdate, counts, staleness), out);
+    SavedRecords.write(
+        new Saved(gate, budget, numExamples, divergedAtUpdate, counts, staleness), out);
     shard.writeTo(out);
     snapshots.writeTo(out);
   }

@@ -3,12 +3,12 @@ package dev.triptych.async.stored;
 import dev.triptych.async.consistency.Consistency;
 import dev.triptych.async.consistency.DelayRule;
 import dev.triptych.async.protocol.Gradient;
-import dev.triptych.async.protocol.Message;
 import dev.triptych.async.protocol.Request.Pull;
 import dev.triptych.async.protocol.Request.Push;
 import dev.triptych.async.protocol.Selection;
 import dev.triptych.async.protocol.ShardSettings;
 import dev.triptych.async.shard.PagedVector;
+import dev.triptych.async.shard.SavedRecords;
 import dev.triptych.async.shard.Shard;
 import dev.triptych.core.codec.DamagedStateException;
 import dev.triptych.core.codec.StateReader;
@@ -87,9 +87,8 @@ public final class LegacyShardReader {
   /** Reads all of a shard's state, and writes all of it. */
   public static void translate(StateReader in, StateWriter out) throws IOException {
     ShardSettings settings = readSettings(in.readBytes(Integer.MAX_VALUE));
-    LegacyShardReader reader = new LegacyShardReader(in, out, settings);
-    reader.write(Head.class, new Head(settings, in.readLong(), in.readLong()));
-    reader.translateMachine();
+    SavedRecords.write(new Head(settings, in.readLong(), in.readLong()), out);
+    new LegacyShardReader(in, out, settings).translateMachine();
     in.finish();
     out.finish();
   }
@@ -154,9 +153,9 @@ public final class LegacyShardReader {
       if (previous != null) {
         previous.writeTo(out);
       }
-      writeAll(Push.class, pending);
+      SavedRecords.writeAll(pending, out);
     } else if (!settings.delayRule().equals(DelayRule.none())) {
-      writeAll(SentWeights.class, sent);
+      SavedRecords.writeAll(sent, out);
     }
   }
 
@@ -184,10 +183,10 @@ public final class LegacyShardReader {
       pulledKeys.add(keys);
     }
     long[] versionsRead = in.readLongs(numWorkers);
-    write(
-        Workers.class,
-        new Workers(attempts, sequences, clocks, removed, versionsRead, pulledClocks, pulledKeys));
-    writeAll(ParkedPull.class, waiting);
+    SavedRecords.write(
+        new Workers(attempts, sequences, clocks, removed, versionsRead, pulledClocks, pulledKeys),
+        out);
+    SavedRecords.writeAll(waiting, out);
   }
 
   private void translateRecord(Gate gate, long[] counts) throws IOException {
@@ -198,7 +197,8 @@ public final class LegacyShardReader {
     StalenessHistogram staleness =
         StalenessHistogram.of(
             in.readLongs(StalenessHistogram.MAX_BIN + 1), in.readLong(), in.readLong());
-    write(Totals.class, new Totals(gate, budget, numExamples, divergedAtUpdate, counts, staleness));
+    SavedRecords.write(
+        new Totals(gate, budget, numExamples, divergedAtUpdate, counts, staleness), out);
     shard.writeTo(out);
     out.putLong(in.readLong()); // The interval between snapshots.
     int numSnapshots = in.readCount(settings.snapshotLimit());
@@ -272,16 +272,5 @@ public final class LegacyShardReader {
       positions[k] = in.readInt();
     }
     return positions;
-  }
-
-  private <R> void write(Class<R> type, R record) throws IOException {
-    out.putBytes(Message.codecOf(type).encode(record).array());
-  }
-
-  private <R> void writeAll(Class<R> type, List<R> records) throws IOException {
-    out.putInt(records.size());
-    for (R record : records) {
-      write(type, record);
-    }
   }
 }

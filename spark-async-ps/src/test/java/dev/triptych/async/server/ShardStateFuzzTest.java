@@ -15,19 +15,18 @@ import dev.triptych.core.optimizer.Adam;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.testing.FuzzTarget;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 
 /** A shard's checkpoint. The saved inputs include some in state format 2. */
 class ShardStateFuzzTest extends FuzzTarget {
   @Override
-  protected List<byte[]> seeds() {
+  protected List<byte[]> seeds() throws IOException {
     return List.of(
         afterOnePush(Consistency.bsp(), "none"), afterOnePush(Consistency.ssp(1), "dc-asgd:0.5"));
   }
 
-  private static byte[] afterOnePush(Consistency consistency, String delayRule) {
+  private static byte[] afterOnePush(Consistency consistency, String delayRule) throws IOException {
     StepSize stepSize = new StepSize(StepSize.Schedule.CONSTANT, 0.25);
     ShardSettings settings =
         new ShardSettings(
@@ -70,9 +69,7 @@ class ShardStateFuzzTest extends FuzzTarget {
     return true;
   }
 
-  private static byte[] bytes(ShardState state) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    state.copy().all().forEach(bytes::writeBytes);
-    return bytes.toByteArray();
+  private static byte[] bytes(ShardState state) throws IOException {
+    return state.copy().open().readAllBytes();
   }
 }

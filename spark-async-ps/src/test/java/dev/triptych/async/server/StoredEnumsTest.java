@@ -6,7 +6,7 @@ import java.util.Arrays;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A stored shard has these constants by position, so new ones may only be appended. */
+/** A stored shard has these constants and records by position, so new ones may only be appended. */
 class StoredEnumsTest {
   @ParameterizedTest
   @CsvSource({
@@ -20,6 +20,19 @@ class StoredEnumsTest {
     assertThat(
             Arrays.stream(Class.forName("dev.triptych." + type).getEnumConstants())
                 .map(constant -> ((Enum<?>) constant).name()))
+        .startsWith(stored.split(" "));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "core.model.InitialWeights, Drawn Given Interleaved",
+    "async.protocol.MessageParts$Keys, All Listed LastPull"
+  })
+  void recordsOfASealedTypeKeepTheirPositions(String type, String stored)
+      throws ClassNotFoundException {
+    assertThat(
+            Arrays.stream(Class.forName("dev.triptych." + type).getPermittedSubclasses())
+                .map(Class::getSimpleName))
         .startsWith(stored.split(" "));
   }
 }

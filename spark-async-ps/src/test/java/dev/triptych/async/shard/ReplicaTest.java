@@ -35,8 +35,9 @@ class ReplicaTest {
 
   @Test
   void repliesGoOutWhenAFollowerThatRefusesTheStateIsGivenUp() {
-    primary.refuseState("backup", 1);
-    assertThat(primary.refusing()).containsExactly("backup");
+    primary.refuseState("backup", 1, "full");
+    assertThat(primary.state().refusal()).isEqualTo("full");
+    assertThat(primary.state().refusing()).containsExactly("backup");
     assertThat(primary.unfollow(2, "backup"))
         .isEqualTo(List.of(new Replica.Withheld<>(MAX_EVENTS + 1, "worker 3", "reply 3")));
     assertThat(push(4)).isTrue();
