@@ -2,6 +2,7 @@ package dev.triptych.spark.transport;
 
 import dev.triptych.core.InvalidInputException;
 import java.io.IOException;
+import org.apache.commons.lang3.math.NumberUtils;
 import org.apache.spark.SparkConf;
 
 /**
@@ -97,12 +98,7 @@ public final class PortRange {
   }
 
   private static int nonNegative(String key, String text, String expected) {
-    int value;
-    try {
-      value = Integer.parseInt(text.strip());
-    } catch (NumberFormatException e) {
-      throw InvalidInputException.at(key, expected, text);
-    }
+    int value = NumberUtils.toInt(text.strip(), -1);
     if (value < 0) {
       throw InvalidInputException.at(key, expected, text);
     }

@@ -44,26 +44,10 @@ public final class ValuesSource extends ManagedBuffer {
     return (long) (end - begin) * vector.valueBytes();
   }
 
-  /** Fills {@code out} with the bytes from {@code position} on. */
-  void write(long position, ByteBuffer out) {
-    int valueBytes = vector.valueBytes();
-    int value = begin + (int) (position / valueBytes);
-    int skip = (int) (position % valueBytes);
-    if (skip == 0 && out.remaining() % valueBytes == 0) {
-      vector.write(value, out);
-      return;
-    }
-    // A socket has stopped inside a value.
-    int numValues = (skip + out.remaining() + valueBytes - 1) / valueBytes;
-    ByteBuffer whole = ByteBuffer.allocate(numValues * valueBytes);
-    vector.write(value, whole);
-    out.put(whole.flip().position(skip).limit(skip + out.remaining()));
-  }
-
   @Override
   public ByteBuffer nioByteBuffer() {
     ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(size()));
-    write(0, all);
+    vector.write(begin, all);
     return all.flip();
   }
 
@@ -113,23 +97,17 @@ public final class ValuesSource extends ManagedBuffer {
 
     @Override
     public long transferTo(WritableByteChannel target, long position) throws IOException {
-      long first = position;
-      long last = Math.min(size(), first + TURN_BYTES);
-      ByteBuffer piece = PIECE.get();
-      while (position < last) {
-        // Up to a round number, so that an odd place costs the source no more than one piece.
-        long left = Math.min(last - position, PIECE_BYTES - position % PIECE_BYTES);
-        piece.clear().limit((int) left);
-        write(position, piece);
-        piece.flip();
-        int written = target.write(piece);
-        position += written;
-        if (piece.hasRemaining()) {
-          break;
-        }
-      }
+      ByteBuffer piece = PIECE.get().limit(0);
       transferred = position;
-      return position - first;
+      while (!piece.hasRemaining() && transferred < Math.min(size(), position + TURN_BYTES)) {
+        // A socket can have stopped inside a value, whose first bytes are then skipped.
+        int skipped = (int) (transferred % vector.valueBytes());
+        long first = transferred - skipped;
+        piece.clear().limit((int) Math.min(size() - first, PIECE_BYTES));
+        vector.write(begin + (int) (first / vector.valueBytes()), piece);
+        transferred += target.write(piece.flip().position(skipped));
+      }
+      return transferred - position;
     }
 
     @Override
