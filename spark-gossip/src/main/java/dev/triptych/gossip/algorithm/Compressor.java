@@ -3,6 +3,7 @@ package dev.triptych.gossip.algorithm;
 import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.OptionName;
 import java.io.Serializable;
 import java.util.Arrays;
 import org.apache.commons.lang3.math.NumberUtils;
@@ -18,21 +19,15 @@ record Compressor(Form form, double fraction) implements Serializable {
   private static final double DEFAULT_FRACTION = 0.1;
 
   /** The forms of compressed messages. */
-  enum Form {
+  enum Form implements OptionName {
     /** The k = ⌈fraction · d⌉ components of largest modulus; δ ≥ k/d. */
-    TOP_K("top-k"),
+    TOP_K,
     /** k components drawn at random; δ = k/d in the mean. */
-    RANDOM_K("random-k"),
+    RANDOM_K,
     /** One bit a component. */
-    SIGN("sign"),
+    SIGN,
     /** One byte a component. */
-    INT8("int8");
-
-    private final String word;
-
-    Form(String word) {
-      this.word = word;
-    }
+    INT8;
 
     private boolean isSparse() {
       return this == TOP_K || this == RANDOM_K;
@@ -48,7 +43,8 @@ record Compressor(Form form, double fraction) implements Serializable {
     String[] parts = text.split(":", 2);
     Form form =
         Arrays.stream(Form.values())
-            .filter(one -> one.word.equals(parts[0]) && (parts.length == 1 || one.isSparse()))
+            .filter(
+                one -> one.optionName().equals(parts[0]) && (parts.length == 1 || one.isSparse()))
             .findFirst()
             .orElseThrow(
                 () ->
@@ -70,7 +66,7 @@ record Compressor(Form form, double fraction) implements Serializable {
 
   /** As on the command line, {@code top-k:0.1}. */
   String name() {
-    return form.isSparse() ? form.word + ":" + fraction : form.word;
+    return form.isSparse() ? form.optionName() + ":" + fraction : form.optionName();
   }
 
   /**

@@ -38,7 +38,7 @@ public final class NodeState implements Serializable {
 
   /** Node {@code node} with zero weights. */
   public NodeState(int node, int numParameters, Optimizer optimizer) {
-    this(node, optimizer, optimizer.newState(numParameters), new double[numParameters]);
+    this(node, new double[numParameters], optimizer);
   }
 
   /** Node {@code node} with given weights, which it takes over. */

@@ -5,10 +5,12 @@ import dev.triptych.gossip.pairing.PairMessage.Request;
 import dev.triptych.gossip.pairing.PairMessage.Settled;
 import dev.triptych.gossip.pairing.PairMessage.Weights;
 import dev.triptych.gossip.topology.Topology;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +47,8 @@ public final class PairingNode {
   private final double[] weights;
   private final Neighbour[] neighbours;
   private final SplittableRandom random;
-  private final ArrayDeque<Neighbour> holding = new ArrayDeque<>();
+  // The latest request of each neighbor that is not served yet, in the order of their first.
+  private final Map<Neighbour, Request> held = new LinkedHashMap<>();
   private @Nullable Neighbour waitingFor;
   private boolean joining;
   private long lastNumber;
@@ -199,25 +202,16 @@ public final class PairingNode {
       }
       return;
     }
-    Request before = sender.held;
-    if (before == null) {
-      holding.add(sender);
-    }
-    if (before == null || before.number() < request.number()) {
-      sender.held = request;
-    }
+    held.merge(sender, request, (old, next) -> old.number() < next.number() ? next : old);
     if (!joining && waitingFor == null) {
       serveHeld(out);
     }
   }
 
   private void serveHeld(Outbox out) {
-    for (Neighbour next = holding.poll(); next != null; next = holding.poll()) {
-      Request request = next.held;
-      next.held = null;
-      if (request != null) {
-        serve(next, request, out);
-      }
+    while (!held.isEmpty()) {
+      Neighbour next = held.keySet().iterator().next();
+      serve(next, Objects.requireNonNull(held.remove(next)), out);
     }
   }
 
@@ -271,7 +265,6 @@ public final class PairingNode {
     // Asking: its latest number that was served, and the answer unless it is settled.
     private long decided;
     private @Nullable Answer answer;
-    private @Nullable Request held;
 
     Neighbour(int number, boolean partner) {
       this.number = number;

@@ -4,8 +4,9 @@ import dev.triptych.gossip.algorithm.Message;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects one message per sender and round. Messages of later rounds may come before the current
@@ -20,7 +21,7 @@ public final class RoundInbox {
   public static final int MAX_AHEAD = 2;
 
   private final LongFunction<int[]> senders;
-  private final Map<Long, Message[]> pending = new HashMap<>();
+  private final Map<Long, SortedMap<Integer, Message>> pending = new HashMap<>();
   private long round;
 
   /**
@@ -45,20 +46,15 @@ public final class RoundInbox {
    */
   public boolean offer(int sender, long messageRound, Message message) {
     int[] expected = senders.apply(messageRound);
-    int position = Arrays.binarySearch(expected, sender);
-    if (position < 0) {
+    if (Arrays.binarySearch(expected, sender) < 0) {
       throw new IllegalArgumentException(
           "node " + sender + " is not among the expected senders " + Arrays.toString(expected));
     }
-    if (messageRound < round) {
-      return false;
-    }
-    Message[] slots = pending.computeIfAbsent(messageRound, key -> new Message[expected.length]);
-    if (slots[position] != null) {
-      return false;
-    }
-    slots[position] = message;
-    return true;
+    return messageRound >= round && arrived(messageRound).putIfAbsent(sender, message) == null;
+  }
+
+  private SortedMap<Integer, Message> arrived(long ofRound) {
+    return pending.computeIfAbsent(ofRound, key -> new TreeMap<>());
   }
 
   /**
@@ -71,27 +67,14 @@ public final class RoundInbox {
 
   /** Whether every sender's message of the current round is there. */
   public boolean isComplete() {
-    Message[] slots = pending.get(round);
-    if (slots == null) {
-      return senders.apply(round).length == 0;
-    }
-    for (Message slot : slots) {
-      if (slot == null) {
-        return false;
-      }
-    }
-    return true;
+    return arrived(round).size() == senders.apply(round).length;
   }
 
   /** The senders whose message of the current round has not come, ascending. */
   public int[] missing() {
-    Message @Nullable [] slots = pending.get(round);
-    int[] expected = senders.apply(round);
-    return slots == null
-        ? expected.clone()
-        : Arrays.stream(expected)
-            .filter(sender -> slots[Arrays.binarySearch(expected, sender)] == null)
-            .toArray();
+    return Arrays.stream(senders.apply(round))
+        .filter(sender -> !arrived(round).containsKey(sender))
+        .toArray();
   }
 
   /**
@@ -104,8 +87,8 @@ public final class RoundInbox {
       throw new IllegalStateException(
           "round " + round + " still misses nodes " + Arrays.toString(missing()));
     }
-    Message[] messages = pending.remove(round);
-    round++;
-    return messages == null ? new Message[0] : messages;
+    Message[] messages = arrived(round).values().toArray(Message[]::new);
+    pending.remove(round++);
+    return messages;
   }
 }

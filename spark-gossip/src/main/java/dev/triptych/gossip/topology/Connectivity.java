@@ -1,6 +1,7 @@
 package dev.triptych.gossip.topology;
 
 import java.util.Arrays;
+import org.apache.commons.math3.util.ArithmeticUtils;
 
 /**
  * Strongly connected components of a directed graph and its period, in O(nodes + edges). Self-loops
@@ -46,7 +47,7 @@ public record Connectivity(int numComponents, int[] component, int period) {
             level[u] = level[v] + 1;
             queue[tail++] = u;
           } else if (component[u] == numComponents) {
-            divisor = gcd(divisor, Math.abs(level[v] + 1 - level[u]));
+            divisor = ArithmeticUtils.gcd(divisor, level[v] + 1 - level[u]);
           }
         }
       }
@@ -90,9 +91,5 @@ public record Connectivity(int numComponents, int[] component, int period) {
       }
     }
     return finished;
-  }
-
-  private static int gcd(int a, int b) {
-    return b == 0 ? a : gcd(b, a % b);
   }
 }
