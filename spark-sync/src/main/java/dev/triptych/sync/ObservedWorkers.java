@@ -9,6 +9,7 @@ import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.transport.Desk.Question;
 import dev.triptych.spark.worker.HostClock;
+import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -31,6 +32,8 @@ abstract class ObservedWorkers implements Workers, Algorithm.Observer {
   private long latest = -1;
   private double checkedEpochs;
   private @Nullable StopReason reason;
+  private double[] latestSum = {};
+  private double[] freeSum = {};
 
   /** How a run has ended, which is the same for all copies up to their clocks. */
   record Ending(StopReason reason, long updates, double seconds, long bytes, List<TracePoint> trace)
@@ -46,6 +49,17 @@ abstract class ObservedWorkers implements Workers, Algorithm.Observer {
   /** Returns nanoseconds on the clock behind the timeline. */
   long now() {
     return HostClock.nanos();
+  }
+
+  /**
+   * Returns zeros for a sum. Two arrays take turns, since one sum is often the next one's input.
+   */
+  final double[] cleared(int length) {
+    double[] next = freeSum.length == length ? freeSum : new double[length];
+    Arrays.fill(next, 0);
+    freeSum = latestSum;
+    latestSum = next;
+    return next;
   }
 
   /** Returns true if the trace needs this point. All copies must give the same answer. */
@@ -71,7 +85,11 @@ abstract class ObservedWorkers implements Workers, Algorithm.Observer {
       from.trace().forEach(point -> trace.put(point.updates(), point));
     }
     timeline.resume(now());
-    Algorithm.Outcome outcome = plan.run(this, start, from, this);
+    Algorithm algorithm = plan.on(this);
+    Algorithm.Outcome outcome =
+        from == null
+            ? algorithm.run(start.toArray(plan.numParameters()), this)
+            : algorithm.resume(from, this);
     timeline.pause(now());
     return outcome;
   }

@@ -25,8 +25,6 @@ abstract class SliceWorker extends ObservedWorkers {
   final Peers peers;
   final boolean isFirst;
   private final Slice slice;
-  private final double[][] buffers = new double[2][];
-  private int turn;
 
   /** A worker's connection to the others, in tasks or in a simulation. */
   interface Peers extends Reduction {
@@ -111,10 +109,7 @@ abstract class SliceWorker extends ObservedWorkers {
   /** A round longer than the weights also asks for the loss, which worker 0 contributes. */
   @Override
   public double[] sum(double[] weights, Round round, Update update) {
-    turn = 1 - turn; // The previous result may be the weights.
-    double[] sum = buffers[turn] == null ? new double[round.length()] : buffers[turn];
-    buffers[turn] = sum;
-    Arrays.fill(sum, 0);
+    double[] sum = cleared(round.length());
     peers.compute(
         round.firstBatch(),
         plan.batches().epochsPerStep(),

@@ -10,7 +10,6 @@ import dev.triptych.spark.worker.Worker;
 import dev.triptych.sync.StepTimeline.Tally;
 import dev.triptych.sync.StepTimeline.Turn;
 import dev.triptych.sync.SyncSettings.Aggregation;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 import org.apache.commons.lang3.exception.ExceptionUtils;
@@ -28,8 +27,7 @@ final class TaskWorkers extends ObservedWorkers {
   private final boolean isScattered;
   private final @Nullable BackupWorkers backups;
   private final TaskRecovery recovery;
-  private double[] latest = {};
-  private double[] free = {};
+
   private long sums;
 
   private TaskWorkers(TaskLink link, List<Worker> workers, @Nullable RecoveryPoint from) {
@@ -105,15 +103,6 @@ final class TaskWorkers extends ObservedWorkers {
     } else {
       link.ring.sum(sum);
     }
-  }
-
-  /** Two arrays take turns: what one sum returns is often what the next one shares. */
-  private double[] cleared(int length) {
-    double[] next = free.length == length ? free : new double[length];
-    Arrays.fill(next, 0);
-    free = latest;
-    latest = next;
-    return next;
   }
 
   @Override

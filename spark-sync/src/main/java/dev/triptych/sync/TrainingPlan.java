@@ -189,17 +189,6 @@ record TrainingPlan(
         : plain.withClassWeights(labelSums);
   }
 
-  /** Runs the algorithm on these workers, from the initial weights unless a point is given. */
-  Algorithm.Outcome run(
-      Workers workers,
-      InitialWeights start,
-      @Nullable RecoveryPoint from,
-      Algorithm.Observer observer) {
-    return from == null
-        ? on(workers).run(start.toArray(numParameters()), observer)
-        : on(workers).resume(from, observer);
-  }
-
   /** Call it on the driver: an objective leaves its warm start behind when it is serialized. */
   InitialWeights initialWeights() {
     return objective().initialWeights(settings.run().seed());

@@ -80,13 +80,14 @@ class SynchronousTrainingTest {
       TrainingPlan plan =
           plan(algorithm, algorithm.searchesLines() ? 200 : 14, new Adam(0.9, 0.999));
       List<byte[]> offered = new ArrayList<>();
-      Algorithm.Outcome whole = plan.run(LOOP, plan.initialWeights(), null, collecting(offered));
+      Algorithm.Outcome whole =
+          plan.on(LOOP)
+              .run(plan.initialWeights().toArray(plan.numParameters()), collecting(offered));
       assertThat(offered).as("%s", algorithm).hasSizeGreaterThan(2);
 
       for (byte[] point : offered) {
         RecoveryPoint from = RecoveryPoint.decode(point, FEATURES + 1);
-        Algorithm.Outcome resumed =
-            plan.run(LOOP, plan.initialWeights(), from, collecting(new ArrayList<>()));
+        Algorithm.Outcome resumed = plan.on(LOOP).resume(from, collecting(new ArrayList<>()));
         if (algorithm.searchesLines()) {
           assertThat(value(resumed.weights())).isCloseTo(value(whole.weights()), within(1e-9));
         } else {
