@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param refinement whether synchronous L-BFGS continues from the main run's weights, under the
  *     rule of a synchronous fit
  * @param aggregation of refinement and check
+ * @param transposes whether the refinement reads a copy of the rows in column order
  * @param prunes whether the zeros of an L1 penalty are restored where no refinement has done so
  * @param fitsIntercept whether Newton steps on the intercept alone end the fit
  * @param selectsRank whether the weakest factors are dropped if that lowers the validation loss
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public record Finish(
     Choice<Boolean> refinement,
     Choice<String> aggregation,
+    boolean transposes,
     boolean prunes,
     boolean fitsIntercept,
     boolean selectsRank,
@@ -55,6 +57,8 @@ public record Finish(
             ? new Choice<>(false, obstacle)
             : refinement(request, validation != null, work, resources),
         Messages.aggregation(safeguards, validation, true, work, resources),
+        CostModel.isLongPass(work.data().numStored())
+            && Preparation.repaysColumnOrder(request, work.objective(), work.data()),
         prunes(request, work),
         obstacle == null && work.objective().prior() == null && hasCanonicalIntercept(work),
         // It rotates the factors, away from those that an initial model has for other IDs.

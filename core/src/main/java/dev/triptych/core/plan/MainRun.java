@@ -78,6 +78,22 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
         epochs, mayPlateau ? plateau : 0, stopsEarly && !request.isTimed() ? early : given);
   }
 
+  /**
+   * Returns the run that L-BFGS continues. Instead of waiting for a plateau, it hands over when
+   * full passes gain more than mini-batches.
+   */
+  MainRun beforeRefinement(Request request, boolean isResumed) {
+    if (plateauTolerance == 0 || request.limits().isToleranceSet()) {
+      return this;
+    }
+    return new MainRun(
+        isResumed || epochs.value() <= Request.USUAL_LOCAL_PASSES
+            ? epochs
+            : new Choice<>((double) Request.USUAL_LOCAL_PASSES, "L-BFGS then gains more"),
+        0,
+        lbfgs);
+  }
+
   /** Passes over small data are cheap, and objectives that are not convex have plateaus. */
   private static boolean stopsEarly(Request.Limits limits, Objective objective, DataSummary data) {
     return ModelFamily.of(objective.model()).has(ModelFamily.Trait.CONVEX)

@@ -164,7 +164,8 @@ final class PlanText {
     Finish finish = plan.finish();
     boolean refines = finish.refinement().value();
     if (plan.lbfgs() == null) {
-      String lbfgs = "synchronous L-BFGS (" + finish.aggregation().value() + ") ";
+      String order = finish.transposes() ? ", in column order" : "";
+      String lbfgs = "synchronous L-BFGS (" + finish.aggregation().value() + order + ") ";
       add(
           "Refinement",
           refines ? lbfgs + lbfgsLimit(Finish.MAX_PASSES) : "none",

@@ -77,6 +77,9 @@ public final class Planner {
     StepPlan steps = work.data().layout().steps(safeguards, saved, work, epochs.value());
     Messages.checkGossip(request, steps.outer(), work.numWeights(), resources);
     boolean hasTrainedStart = preparation.transform().value().hasTrainedStart();
+    Finish finish =
+        Finish.of(safeguards, validation, work, resources, steps.outer(), hasTrainedStart);
+    MainRun main = MainRun.of(request, work, epochs, steps.optimizer().value().averages());
     return new Plan(
         safeguards,
         validation,
@@ -89,8 +92,10 @@ public final class Planner {
         method.family().isSync()
             ? Messages.aggregation(safeguards, validation, method.isLbfgs(), work, resources)
             : null,
-        MainRun.of(request, work, epochs, steps.optimizer().value().averages()),
-        Finish.of(safeguards, validation, work, resources, steps.outer(), hasTrainedStart),
+        finish.refinement().value() && validation == null
+            ? main.beforeRefinement(request, savedEpochs != null)
+            : main,
+        finish,
         null);
   }
 }

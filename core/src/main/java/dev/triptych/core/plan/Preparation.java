@@ -31,9 +31,8 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
     if (request.method().isLbfgs()
         && !request.method().isModelParallel()
         && !request.has(Request.Option.SIMULATED)
-        && MainRun.gradientShare(request.limits(), objective, data) == 0 // Enough passes repay it.
         && !LbfgsPlan.mayWarmStart(request, objective, data)
-        && prefersColumnOrder(objective.model(), data.numRows(), data.numStored())) {
+        && repaysColumnOrder(request, objective, data)) {
       return new Preparation(transform, Storage.COLUMN_ORDER);
     }
     boolean scalesOnRead =
@@ -51,13 +50,16 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
   }
 
   /**
-   * Returns true if full passes are faster in column order, which reads the weights in sequence.
+   * Returns true if full passes are faster in column order, which reads the weights in sequence,
+   * and L-BFGS makes enough of them.
    */
-  private static boolean prefersColumnOrder(Model model, long numRows, long numStored) {
+  static boolean repaysColumnOrder(Request request, Objective objective, DataSummary data) {
+    Model model = objective.model();
     return ModelFamily.of(model).has(ModelFamily.Trait.LINEAR)
         && !CostModel.isTiny(model.numFeatures())
-        && model.numFeatures() <= numStored
-        && 2 * numStored < numRows * model.numFeatures();
+        && model.numFeatures() <= data.numStored()
+        && 2 * data.numStored() < data.numRows() * model.numFeatures()
+        && MainRun.gradientShare(request.limits(), objective, data) == 0;
   }
 
   static Choice<FeatureTransform> transform(

@@ -51,7 +51,8 @@ class PlannerTest {
         .containsExactly("Step size");
     assertThat(changedBy(s -> s.steps = new Request.StepSettings(null, 0.01, null, null)))
         .containsExactly("Step size");
-    assertThat(changedBy(s -> s.refinement = false)).containsExactly("Refinement", "Check");
+    assertThat(changedBy(s -> s.refinement = false))
+        .containsExactly("Main run", "Refinement", "Check");
     assertThat(changedBy(s -> s.aggregation = "all-reduce")).isEmpty();
     assertThat(changedBy(s -> s.aggregation = "tree")).containsExactly("Refinement");
   }

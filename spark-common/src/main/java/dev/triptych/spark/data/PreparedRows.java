@@ -178,6 +178,11 @@ public final class PreparedRows implements AutoCloseable {
         : data.cached(DataSummary.Statistics.NONE, withSample, replacesSource);
   }
 
+  /** Returns a cached copy in column order, which the caller must release; Spark jobs. */
+  public static TrainingData inColumnOrder(TrainingData data) {
+    return inColumnOrder(data, false, false);
+  }
+
   /** Computes the feature statistics first, because rows are slow to read afterward. */
   private static TrainingData inColumnOrder(
       TrainingData data, boolean withSample, boolean replacesSource) {

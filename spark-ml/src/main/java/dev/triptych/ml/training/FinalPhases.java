@@ -22,6 +22,8 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.checkpoint.Checkpoints;
+import dev.triptych.spark.data.PreparedRows;
+import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.sync.SyncTrainer;
@@ -185,7 +187,7 @@ record FinalPhases(
       int passes = Finish.CHECK_PASSES;
       SyncSettings probe = lbfgs(Budget.of(passes, 4), new StopRule(passes, 0));
       Objective start = objective().startingFrom(run.collectedWeights());
-      double lowest = train(start, probe, ProgressListener.SILENT).finalObjective();
+      double lowest = train(start, planned.data(), probe, ProgressListener.SILENT).finalObjective();
       double reached = run.finalObjective();
       warn(run, "the objective can be lowered by at least", reached - lowest, reached);
     }
@@ -243,8 +245,16 @@ record FinalPhases(
     Budget.Checks checks = validated == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS;
     SyncSettings sync =
         lbfgs(new Budget(Finish.MAX_PASSES, null, null, 4, 0, checks), plan().main().lbfgs());
-    TrainingRun run = train(start, sync.withDurability(saving, resumeFrom), progress);
-    return validated == null ? run : validated.annotate(run);
+    boolean isCopy = plan().finish().transposes();
+    TrainingData rows = isCopy ? PreparedRows.inColumnOrder(planned.data()) : planned.data();
+    try {
+      TrainingRun run = train(start, rows, sync.withDurability(saving, resumeFrom), progress);
+      return validated == null ? run : validated.annotate(run);
+    } finally {
+      if (isCopy) {
+        rows.release();
+      }
+    }
   }
 
   private SyncSettings lbfgs(Budget budget, StopRule stop) {
@@ -258,10 +268,11 @@ record FinalPhases(
         .with(OptionName.parse(Aggregation.class, plan().finish().aggregation().value()));
   }
 
-  private TrainingRun train(Objective start, SyncSettings sync, ProgressListener listener) {
+  private TrainingRun train(
+      Objective start, TrainingData rows, SyncSettings sync, ProgressListener listener) {
     Model rounded = plan().family().smoothed();
     Objective smooth = rounded == null ? start : start.withModel(rounded);
-    return new SyncTrainer().train(smooth, planned.data(), sync, listener);
+    return new SyncTrainer().train(smooth, rows, sync, listener);
   }
 
   private Plan plan() {
