@@ -52,7 +52,6 @@
     <slf4j.version>2.0.17</slf4j.version>
 
     <picocli.version>4.7.7</picocli.version>
-    <progressbar.version>0.10.1</progressbar.version>
     <echarts.version>5.6.0</echarts.version>
     <axe.version>4.11.1</axe.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -244,11 +243,6 @@
         <version>${picocli.version}</version>
       </dependency>
       <dependency>
-        <groupId>me.tongfei</groupId>
-        <artifactId>progressbar</artifactId>
-        <version>${progressbar.version}</version>
-      </dependency>
-      <dependency>
         <groupId>org.mvnpm</groupId>
         <artifactId>echarts</artifactId>
         <version>${echarts.version}</version>
@@ -350,6 +344,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
           <version>3.3.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>3.1.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -67,10 +67,6 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
-      <groupId>me.tongfei</groupId>
-      <artifactId>progressbar</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.mvnpm</groupId>
       <artifactId>echarts</artifactId>
     </dependency>
@@ -122,6 +118,30 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <!-- For the version option. Without git or a clone, the file is empty or absent. -->
+          <execution>
+            <id>commit</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <property name="commit.file" value="${project.build.outputDirectory}/dev/triptych/cli/commit.txt"/>
+                <delete file="${commit.file}"/>
+                <exec executable="git" dir="${project.basedir}/.." output="${commit.file}" errorproperty="git.error" failifexecutionfails="false" timeout="30000">
+                  <arg line="--git-dir=.git log -1 --no-show-signature --abbrev=8"/>
+                  <arg value="--format=%h of %cs"/>
+                </exec>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <!-- Else a second build would put the shaded jar into itself. -->
@@ -150,8 +170,6 @@
                 <includes>
                   <include>dev.triptych:*</include>
                   <include>info.picocli:picocli</include>
-                  <include>me.tongfei:progressbar</include>
-                  <include>org.jline:jline-terminal</include>
                   <include>org.jspecify:jspecify</include>
                   <include>org.mvnpm:echarts</include>
                   <include>org.mvnpm:zrender</include>
@@ -163,10 +181,6 @@
                 <relocation>
                   <pattern>picocli</pattern>
                   <shadedPattern>dev.triptych.shaded.picocli</shadedPattern>
-                </relocation>
-                <relocation>
-                  <pattern>me.tongfei.progressbar</pattern>
-                  <shadedPattern>dev.triptych.shaded.progressbar</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>com.fasterxml.jackson.dataformat.yaml</pattern>
@@ -268,7 +282,7 @@
             <configuration>
               <outputFile>${project.build.directory}/spark-classpath.txt</outputFile>
               <includeScope>compile</includeScope>
-              <excludeGroupIds>dev.triptych,info.picocli,me.tongfei,org.mvnpm</excludeGroupIds>
+              <excludeGroupIds>dev.triptych,info.picocli,org.mvnpm</excludeGroupIds>
             </configuration>
           </execution>
         </executions>

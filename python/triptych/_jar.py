@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -35,19 +36,30 @@ def session(builder: SparkSession.Builder) -> SparkSession:
     if SparkContext._active_spark_context is not None:
         _add_to_driver(SparkContext._jvm)
         ship(SparkContext._active_spark_context)
+        _name_progress_output(SparkContext._gateway)
     return spark
 
 
 def attach() -> None:
     """Adds the jar to this process's running context, unless the user has provided Triptych's classes."""
-    if is_remote_only() or not PATH.is_file():
+    if is_remote_only():
         return
     from pyspark import SparkContext
 
     if SparkContext._active_spark_context is not None:
-        _add_to_driver(SparkContext._jvm)
+        _name_progress_output(SparkContext._gateway)
+        if PATH.is_file():
+            _add_to_driver(SparkContext._jvm)
         if _is_added_to_driver:
             ship(SparkContext._active_spark_context)
+
+
+def _name_progress_output(gateway: Any) -> None:
+    """Tells a JVM that shares this process's standard error who reads it; see ProgressOutput.java."""
+    if getattr(gateway, "proc", None) is not None:
+        is_jupyter = type(sys.stderr).__module__.startswith("ipykernel.")
+        output = "jupyter" if is_jupyter else "terminal" if os.isatty(2) else "log"
+        gateway.jvm.System.setProperty("triptych.progressOutput", output)
 
 
 def extend_class_path() -> None:

@@ -9,22 +9,15 @@ import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
 import dev.triptych.experiment.Progress;
 import dev.triptych.experiment.TimeBudget;
+import dev.triptych.ml.training.ProgressDisplay;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import org.apache.spark.SparkContext;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.status.api.v1.StageData;
-import org.apache.spark.util.ThreadUtils;
 import org.jspecify.annotations.Nullable;
-import scala.jdk.javaapi.CollectionConverters;
 
 /** Shows an experiment's progress on standard error, and collects its runs for Spark's web UI. */
 final class ConsoleProgress implements Progress {
@@ -43,9 +36,7 @@ final class ConsoleProgress implements Progress {
 
   /** Loads an experiment's problem and reports the stages of a long load. */
   static LoadedProblem load(ExperimentRunner runner, Experiment experiment) {
-    Consumer<String> lines = System.err::println;
-    try (LoadProgress unused =
-        new LoadProgress(runner.spark().sparkContext(), LoadProgress.INTERVAL, lines)) {
+    try (ProgressDisplay unused = ProgressDisplay.open("loading")) {
       return runner.load(experiment);
     }
   }
@@ -56,8 +47,9 @@ final class ConsoleProgress implements Progress {
 
   @Override
   public void announce(String line) {
-    if (!TaskProgress.isTerminal()) {
-      System.err.println(budget.isLimited() ? line + "; " + timeLeft(budget) : line);
+    if (!ProgressDisplay.isInteractive()) {
+      String left = "; at most " + ProgressDisplay.duration(budget.secondsLeft()) + " left";
+      System.err.println(budget.isLimited() ? line + left : line);
     }
   }
 
@@ -73,12 +65,19 @@ final class ConsoleProgress implements Progress {
   /** Fetches a file, telling how far it is unless it is there already. */
   static Fetch.Fetched fetch(Fetch fetch, Dataset dataset, String split, PrintWriter err) {
     String task = dataset.name() + " " + split;
-    try (TaskProgress progress = TaskProgress.ofFiles(task, TaskProgress.BYTES, err)) {
+    try (ProgressDisplay progress = ProgressDisplay.open(task)) {
+      AtomicLong received = new AtomicLong();
       Fetch.Fetched fetched =
           fetch
-              .telling((file, bytes, total) -> progress.progressed((double) bytes, (double) total))
+              .telling(
+                  (file, done, all) -> {
+                    received.set(done);
+                    progress.counted((double) done, (double) all, bytes(done, all));
+                  })
               .fetch(dataset, split);
-      progress.end("");
+      if (received.get() > 0) {
+        logEnd(err, task, progress, text("%,d bytes", received.get()));
+      }
       return fetched;
     }
   }
@@ -92,47 +91,16 @@ final class ConsoleProgress implements Progress {
     return run;
   }
 
-  static String timeLeft(TimeBudget budget) {
-    long whole = (long) Math.ceil(budget.secondsLeft());
-    return whole < 120
-        ? "at most " + whole + " s left"
-        : "at most " + (whole + 59) / 60 + " min left";
+  /** Tells a log that files have been written; in a terminal their progress just disappears. */
+  static void logEnd(PrintWriter err, String task, ProgressDisplay progress, String result) {
+    if (!ProgressDisplay.isInteractive()) {
+      err.println(text("%s: done in %.0f s: %s", task, progress.seconds(), result));
+    }
   }
 
-  /** Reports Spark's running stage at intervals while the data loads. Short loads print nothing. */
-  static final class LoadProgress implements AutoCloseable {
-    private static final Duration INTERVAL = Duration.ofSeconds(15);
-
-    private final ScheduledExecutorService timer =
-        ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-load-progress");
-    private final long begin = System.nanoTime();
-
-    LoadProgress(SparkContext spark, Duration interval, Consumer<String> out) {
-      ScheduledFuture<?> unused =
-          timer.scheduleWithFixedDelay(
-              () ->
-                  CollectionConverters.asJava(spark.statusStore().activeStages()).stream()
-                      .max(Comparator.comparingInt(StageData::stageId))
-                      .map(this::line)
-                      .ifPresent(out),
-              interval.toMillis(),
-              interval.toMillis(),
-              TimeUnit.MILLISECONDS);
-    }
-
-    private String line(StageData stage) {
-      return text(
-          "loading: stage %d, %d of %d tasks done, %.0f MB read, %.0f s",
-          stage.stageId(),
-          stage.numCompleteTasks(),
-          stage.numTasks(),
-          (double) (stage.inputBytes() + stage.shuffleReadBytes()) / 1e6,
-          (double) (System.nanoTime() - begin) / 1e9);
-    }
-
-    @Override
-    public void close() {
-      timer.shutdownNow();
-    }
+  private static String bytes(long done, long all) {
+    return all < 10_000_000
+        ? text("%.0f of %.0f kB", (double) done / 1e3, (double) all / 1e3)
+        : text("%.1f of %.1f MB", (double) done / 1e6, (double) all / 1e6);
   }
 }

@@ -7,7 +7,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.data.ExampleGenerator;
 import dev.triptych.datasets.RowText;
 import dev.triptych.datasets.SyntheticSpec;
-import dev.triptych.spark.ProgressListener;
+import dev.triptych.ml.training.ProgressDisplay;
 import dev.triptych.spark.data.EvenRanges;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -164,8 +164,8 @@ final class GenerateCommand extends Subcommand {
                   return new RowText(
                       generator, first, first + ranges.size(part), part == 0 || !hasOneHeader);
                 });
-    try (TaskProgress progress = TaskProgress.ofFiles(name, TaskProgress.PARTS, err())) {
-      PartCount count = new PartCount(noProgress ? ProgressListener.SILENT : progress, numParts);
+    try (ProgressDisplay progress = noProgress ? null : ProgressDisplay.open(name)) {
+      PartCount count = new PartCount(progress, numParts);
       context.sc().addSparkListener(count);
       try {
         output.saveText(lines, isPacked(name));
@@ -184,30 +184,30 @@ final class GenerateCommand extends Subcommand {
       for (Location part : written) {
         bytes += part.files().getFileStatus(part.path()).getLen();
       }
-      count.add(numParts);
-      progress.end(text(": %,d rows, %,d bytes", to - from, bytes));
+      if (progress != null) {
+        ConsoleProgress.logEnd(
+            err(), name, progress, text("%,d rows, %,d bytes", to - from, bytes));
+      }
     }
   }
 
   /** Reports the parts that are written. */
   private static final class PartCount extends SparkListener {
-    private final ProgressListener progress;
+    private final @Nullable ProgressDisplay progress;
     private final int numParts;
     private int numWritten;
 
-    PartCount(ProgressListener progress, int numParts) {
+    PartCount(@Nullable ProgressDisplay progress, int numParts) {
       this.progress = progress;
       this.numParts = numParts;
     }
 
     @Override
     public void onTaskEnd(SparkListenerTaskEnd end) {
-      add(end.taskInfo().successful() ? 1 : 0);
-    }
-
-    synchronized void add(int count) {
-      numWritten += count;
-      progress.progressed(numWritten, numParts);
+      if (progress != null && end.taskInfo().successful()) {
+        numWritten++;
+        progress.counted(numWritten, numParts, numWritten + " of " + numParts + " parts");
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.experiment.Progress;
 import dev.triptych.experiment.TimeBudget;
+import dev.triptych.ml.training.ProgressDisplay;
 import dev.triptych.spark.ProgressListener.LiveStatus;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
@@ -20,8 +21,7 @@ final class LiveRun implements Progress.Step {
   private static final int HEIGHT = 120;
 
   private final String title;
-  private final TimeBudget budget;
-  private final TaskProgress bar;
+  private final ProgressDisplay display;
   private String phase = "";
   private String progress = "";
   private List<TracePoint> trace = new ArrayList<>();
@@ -30,34 +30,20 @@ final class LiveRun implements Progress.Step {
   /** Begins a run with a title such as {@code async, seed 2}. */
   LiveRun(String title, TimeBudget budget) {
     this.title = title;
-    this.budget = budget;
-    this.bar = TaskProgress.ofTraining(title, this::inWords);
-    show(0, 1);
-  }
-
-  /** A race has no planned number of epochs, so its bar shows the budget. */
-  private void show(double done, double all) {
-    if (budget.isLimited()) {
-      bar.progressed(budget.totalSeconds() - budget.secondsLeft(), budget.totalSeconds());
-    } else {
-      bar.progressed(done, all);
-    }
-  }
-
-  private synchronized String inWords(double done, double all) {
-    return budget.isLimited()
-        ? ConsoleProgress.timeLeft(budget)
-        : phase + TaskProgress.EPOCHS.inWords(done, all);
+    this.display = ProgressDisplay.open(title);
+    // A race has no planned number of epochs, so its line shows the budget.
+    display.joinSeries(budget.isLimited() ? budget::secondsLeft : null);
   }
 
   @Override
   public synchronized void progressed(double done, double all) {
-    show(done, all);
+    display.progressed(done, all);
     progress = phase + text("epoch %.2f of %s", Math.min(done, all), all);
   }
 
   @Override
   public synchronized void began(Phase current) {
+    display.began(current);
     phase = current == Phase.MAIN ? "" : current.optionName().replace('-', ' ') + ", ";
   }
 
@@ -68,12 +54,20 @@ final class LiveRun implements Progress.Step {
 
   @Override
   public synchronized void evaluated(TracePoint latest) {
-    trace.add(latest);
+    display.evaluated(latest);
+    if (trace.isEmpty() || !trace.get(trace.size() - 1).equals(latest)) {
+      trace.add(latest);
+    }
+  }
+
+  @Override
+  public void validated(double loss) {
+    display.validated(loss);
   }
 
   @Override
   public void close() {
-    bar.close();
+    display.close();
   }
 
   @Override

@@ -95,7 +95,6 @@ final class SparkOptions {
       conf.setIfMissing("spark.driver.host", "127.0.0.1");
       conf.setIfMissing("spark.sql.shuffle.partitions", "8");
     }
-    conf.setIfMissing("spark.ui.showConsoleProgress", "false");
     // Tasks that need each other must not wait seconds for the executor that has their block.
     conf.setIfMissing("spark.locality.wait", "0s");
     if (plugin != null) {

@@ -5,17 +5,22 @@ import dev.triptych.core.OptionName;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.experiment.Mode;
 import dev.triptych.ml.settings.Domain;
+import dev.triptych.ml.training.ProgressDisplay;
 import dev.triptych.spark.data.DataDistribution;
 import dev.triptych.spark.read.DecimalMark;
 import dev.triptych.spark.read.FileFormat;
 import dev.triptych.spark.read.ReadOptions.DateOrder;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.apache.commons.io.IOUtils;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkConf;
 import org.apache.spark.util.Utils;
@@ -59,7 +64,7 @@ public final class Triptych extends Subcommand {
     OutOfMemoryExit.install();
     ClassArchive.deleteListOnExit();
     NETLIB.setLevel(Level.OFF);
-    if (TaskProgress.isTerminal()) {
+    if (ProgressDisplay.isInteractive()) {
       System.setProperty("triptych.clearLine", "\r\033[K"); // For triptych-log4j2.properties.
     }
     int status = run(args, new PrintWriter(System.out, true), new PrintWriter(System.err, true));
@@ -163,12 +168,18 @@ public final class Triptych extends Subcommand {
     return Secrets.hidden(line, new SparkConf());
   }
 
-  /** The version from the jar's manifest. */
+  /** The version from the jar's manifest, and the commit if the jar was built in a clone. */
   static final class Version implements CommandLine.IVersionProvider {
     @Override
-    public String[] getVersion() {
+    public String[] getVersion() throws IOException {
       String version = Triptych.class.getPackage().getImplementationVersion();
-      return new String[] {"triptych " + (version == null ? "(unreleased)" : version)};
+      URL file = Triptych.class.getResource("commit.txt");
+      String commit = file == null ? "" : IOUtils.toString(file, StandardCharsets.UTF_8).strip();
+      return new String[] {
+        "triptych "
+            + (version == null ? "(unreleased)" : version)
+            + (commit.isEmpty() ? "" : ", commit " + commit)
+      };
     }
   }
 

@@ -76,7 +76,7 @@ class DatasetsIT {
     CommandLineRun good = CommandLineRun.of("datasets", "fetch", "abalone", "--mirror", mirror);
     assertThat(good.status()).as(good.err()).isZero();
     assertThat(Path.of(good.out().strip())).hasSameBinaryContentAs(mirrored);
-    assertThat(good.err()).contains("kB (100%)", ", done").hasLineCount(1);
+    assertThat(good.err()).contains("done in", " bytes").hasLineCount(1);
     Files.delete(Path.of(good.out().strip()));
     CommandLineRun quiet =
         CommandLineRun.of("datasets", "fetch", "abalone", "--mirror", mirror, "--no-progress");

@@ -22,10 +22,13 @@ public interface ProgressListener {
   default void observed(LiveStatus status) {}
 
   /**
-   * The objective was evaluated while the run goes on, the training clock standing still: where it
-   * is looked at to see whether a target is reached.
+   * The objective is known while the run goes on: the algorithm has computed it, or it was
+   * evaluated to see whether a target is reached.
    */
   default void evaluated(TracePoint latest) {}
+
+  /** Reports the latest loss on validation rows, possibly more than once. */
+  default void validated(double loss) {}
 
   /**
    * A phase of a plan with several begins; its epochs count from zero unless L-BFGS follows its

@@ -15,7 +15,6 @@ import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Request.Option;
 import dev.triptych.core.plan.Sharding;
-import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.mixing.MixingSequences;
@@ -25,10 +24,10 @@ import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.ModeRunner;
 import dev.triptych.ml.training.ModelFootprint;
 import dev.triptych.ml.training.PlannedRun;
+import dev.triptych.ml.training.ProgressDisplay;
 import dev.triptych.ml.training.ResumedRun;
 import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.ml.training.TrainingSession;
-import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.Trainer;
 import dev.triptych.spark.checkpoint.Checkpoints;
 import dev.triptych.spark.cluster.Timeouts;
@@ -109,23 +108,15 @@ public record ModeTraining(
   private TrainingRun fit(PlannedRun planned) {
     Solver.log(params, planned.decisions());
     IgnoredParams.warn(params, planned.plan());
-    ProgressListener phases =
-        new ProgressListener() {
-          @Override
-          public void progressed(double epochsDone, double epochs) {}
-
-          @Override
-          public void began(Phase phase) {
-            LOG.info("{}: phase {} begins", params.uid(), phase.optionName());
-          }
-        };
     Map<Setting, String> names = new HashMap<>(ParamNames.NAMES);
     if (planned.plan().lbfgs() != null
         || (planned.plan().safeguards().isActive() && !params.isSet(params.epochs()))) {
       names.put(Setting.EPOCHS, "maxIter");
     }
     TrainingRun run =
-        planned.fit(phases, warning -> LOG.warn("{}: {}", params.uid(), warning.spelled(names)));
+        planned.fit(
+            ProgressDisplay.current(),
+            warning -> LOG.warn("{}: {}", params.uid(), warning.spelled(names)));
     if (run.stopReason() == StopReason.DIVERGED) {
       throw new IllegalStateException(
           params.uid()

@@ -3,9 +3,9 @@ package dev.triptych.ml;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.training.FitClock;
+import dev.triptych.ml.training.ProgressDisplay;
 import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingProblem;
-import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.cluster.ReplicaPlacement;
 import dev.triptych.spark.read.ReadFailure;
 import dev.triptych.spark.read.SessionSettings;
@@ -59,7 +59,7 @@ public record Solver<M>(
         () -> {
           log(params, planned.decisions());
           IgnoredParams.warnForAlternating(params);
-          return planned.fit(ProgressListener.SILENT, warning -> {});
+          return planned.fit(ProgressDisplay.current(), warning -> {});
         },
         planned::decisions,
         problem);

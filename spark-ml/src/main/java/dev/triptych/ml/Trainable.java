@@ -2,6 +2,8 @@ package dev.triptych.ml;
 
 import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.training.Decision;
+import dev.triptych.ml.training.FitClock;
+import dev.triptych.ml.training.ProgressDisplay;
 import dev.triptych.spark.rdd.LocalClasses;
 import java.util.Map;
 import java.util.function.Function;
@@ -112,7 +114,10 @@ public interface Trainable<M> extends Params {
 
     /** Fits, and closes the rows. */
     public M fit() {
-      return Solver.with(dataset, rows, open -> solver.get().model().get());
+      try (ProgressDisplay progress = ProgressDisplay.open("fit")) {
+        progress.begin(FitClock.Stage.LOADING.optionName());
+        return Solver.with(dataset, rows, open -> solver.get().model().get());
+      }
     }
 
     /** Returns the plan as text, and closes the rows. */

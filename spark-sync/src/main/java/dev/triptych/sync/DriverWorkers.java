@@ -91,6 +91,9 @@ abstract class DriverWorkers extends ObservedWorkers {
     if (known != null && snapshots.isDue(at.updates())) {
       keepForTest(at, weights);
     }
+    if (known != null) {
+      progress.evaluated(new TracePoint(at, known, null));
+    }
     return super.observe(at, weights, known, isLast);
   }
 

@@ -2,6 +2,7 @@ package dev.triptych.sync;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.training.RunStoppedException;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.allreduce.RingAllReduce;
 import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.evaluate.Validator;
@@ -40,12 +41,13 @@ final class StayingJob implements AutoCloseable {
 
   volatile @Nullable Saved latest;
   volatile @Nullable Ending ending;
+  volatile @Nullable TracePoint evaluated;
 
   /** When the latest point arrived, or else when the job began. */
   volatile long savedNanos = System.nanoTime();
 
-  /** How many sums a task has finished. */
-  record Summed(long count) implements Question<Question.Noted> {}
+  /** How many sums a task has finished, and the end of its trace. */
+  record Summed(long count, @Nullable TracePoint evaluated) implements Question<Question.Noted> {}
 
   /** An encoded {@link RecoveryPoint}, and whether it goes to the checkpoint directory too. */
   @SuppressWarnings("ArrayRecordComponent")
@@ -68,10 +70,15 @@ final class StayingJob implements AutoCloseable {
     this.desk = Desk.open(jobId);
     this.launch = launch;
     this.weights = new UploadedWeights(desk, numWeights, validator);
-    desk.listen(Summed.class, summed -> sums.accumulateAndGet(summed.count, Math::max));
+    desk.listen(Summed.class, this::note);
     desk.listen(Saved.class, this::save);
     desk.listen(Failed.class, this::fail);
     desk.listen(Ending.class, end -> ending = end);
+  }
+
+  private void note(Summed summed) {
+    sums.accumulateAndGet(summed.count, Math::max);
+    evaluated = summed.evaluated;
   }
 
   private void save(Saved saved) {

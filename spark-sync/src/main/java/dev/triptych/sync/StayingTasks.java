@@ -22,6 +22,7 @@ import dev.triptych.sync.ObservedWorkers.Ending;
 import dev.triptych.sync.StepTimeline.Tally;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -196,6 +197,7 @@ final class StayingTasks {
           sums -> {
             job.writeTo(checkpoints);
             progressed(start.epochs() + sums * plan.batches().epochsPerStep());
+            Optional.ofNullable(job.evaluated).ifPresent(progress::evaluated);
           });
     } catch (StayingJob.LostTaskException e) {
       StayingJob.Saved latest = job.latest;

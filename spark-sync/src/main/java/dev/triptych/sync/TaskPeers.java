@@ -5,6 +5,7 @@ import dev.triptych.core.training.Progress;
 import dev.triptych.core.training.SpanRecorder;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.Timeline.Activity;
+import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.rdd.HeapReservation;
 import dev.triptych.spark.worker.HostClock;
 import dev.triptych.spark.worker.Pacer;
@@ -14,9 +15,11 @@ import dev.triptych.sync.StepTimeline.Tally;
 import dev.triptych.sync.UploadedWeights.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -40,6 +43,7 @@ final class TaskPeers implements SliceWorker.Peers {
   private final BlockingQueue<double[]> sums = new LinkedBlockingQueue<>();
   // An exchange that takes longer than the shortest of its length has waited for another worker.
   private final Map<Integer, Long> shortestByLength = new HashMap<>();
+  private NavigableMap<Long, TracePoint> trace = Collections.emptyNavigableMap();
   private @Nullable Pacer pacer;
   private long exchangeNanos;
   private double @Nullable [] best;
@@ -77,6 +81,7 @@ final class TaskPeers implements SliceWorker.Peers {
   }
 
   private Tally train(SliceWorker worker, boolean uploads) {
+    trace = worker.trace;
     Algorithm.Outcome outcome = worker.train();
     if (outcome.reason() != StopReason.DIVERGED) {
       if (worker.run.budget().checks() != Budget.Checks.NONE) {
@@ -148,7 +153,7 @@ final class TaskPeers implements SliceWorker.Peers {
       System.arraycopy(values, 0, others[k], 0, values.length);
       hosted.get(k).sums.add(others[k]);
     }
-    link.report(tally.usedBatches);
+    link.report(tally.usedBatches, trace);
   }
 
   /** Waits longer than the ring does, which names the missing task. */

@@ -88,7 +88,7 @@ final class TaskWorkers extends ObservedWorkers {
     if (!isScattered) {
       update.apply(sum, 0, sum.length);
     }
-    link.report(++sums);
+    link.report(++sums, trace);
     return sum;
   }
 

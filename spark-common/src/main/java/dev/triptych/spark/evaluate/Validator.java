@@ -46,6 +46,7 @@ public final class Validator {
   private boolean keepsLatest;
   private @Nullable QualityTarget target;
   private boolean hasReachedTarget;
+  private volatile double latestLoss = Double.NaN;
 
   /**
    * Creates the validator of a main run.
@@ -145,6 +146,7 @@ public final class Validator {
     LOG.debug("validation loss {} after {} updates", result.loss(), at.updates());
     checks.removeIf(check -> check.at().updates() >= at.updates());
     checks.add(new Check(at, result));
+    latestLoss = result.loss();
     isSaved = false;
     if (hasReachedTarget) {
       return false;
@@ -181,6 +183,11 @@ public final class Validator {
         .map(Check::result)
         .findFirst()
         .orElse(null);
+  }
+
+  /** Returns NaN before the first check. Does not wait for a running one. */
+  public double latestLoss() {
+    return latestLoss;
   }
 
   public synchronized double bestLoss() {

@@ -35,8 +35,9 @@ public final class FitClock implements AutoCloseable {
     CURRENT.set(this);
   }
 
-  /** Begins a stage, if this thread's fit is being timed. */
+  /** Begins a stage of this thread's fit, in its progress and on its clock if it has them. */
   public static void begin(Stage next) {
+    ProgressDisplay.beginStage(next);
     FitClock clock = CURRENT.get();
     if (clock != null) {
       long now = System.nanoTime();

@@ -34,6 +34,9 @@ final class PhaseListener implements ProgressListener {
       began(Phase.MAIN);
     }
     next.progressed(epochsDone, epochs);
+    if (validator != null && !Double.isNaN(validator.latestLoss())) {
+      next.validated(labelUnit * labelUnit * validator.latestLoss());
+    }
   }
 
   @Override

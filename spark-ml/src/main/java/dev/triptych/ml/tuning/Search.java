@@ -3,12 +3,15 @@ package dev.triptych.ml.tuning;
 import static dev.triptych.core.InvalidInputException.require;
 import static org.apache.spark.sql.functions.lit;
 
+import dev.triptych.ml.training.ProgressDisplay;
 import dev.triptych.spark.read.InternalRows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.ml.Estimator;
@@ -24,19 +27,25 @@ import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.catalyst.plans.logical.LocalRelation;
 import org.apache.spark.storage.StorageLevel;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Evaluates a parameter grid on folds that the caller makes, because Scala and PySpark split rows
  * differently. Only {@link #close} may be called from another thread. Internal; public for Python.
  */
 public final class Search implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Search.class);
+
   private final String uid;
   private final SparkContext spark;
   private final Estimator<?> estimator;
   private final List<ParamMap> grid;
   private final Evaluator evaluator;
   private final boolean keepsModels;
-  private final Progress progress;
+  private final int numFolds;
+  private final ProgressDisplay progress;
+  private final AtomicInteger numFitted = new AtomicInteger();
   private final FitThreads threads;
   private final List<FoldResults> folds = new ArrayList<>();
   private final List<Runnable> cleanups = new ArrayList<>();
@@ -64,8 +73,10 @@ public final class Search implements AutoCloseable {
     this.grid = List.copyOf(grid);
     this.evaluator = evaluator;
     this.keepsModels = keepsModels;
-    this.progress = new Progress(uid, spark, numFolds, this.grid.size());
+    this.numFolds = numFolds;
     this.threads = new FitThreads(session, Math.min(parallelism, this.grid.size()));
+    this.progress = ProgressDisplay.open(uid);
+    showCount(0);
   }
 
   /** Starts the search that a validator's params describe. */
@@ -133,13 +144,35 @@ public final class Search implements AutoCloseable {
         new StageTree(estimator, grid, evaluator, results).groups(training, validation)) {
       onClose(group::close);
       for (int candidate : group.candidates()) {
-        fits.add(() -> progress.during(fold, candidate, () -> group.evaluate(candidate)));
+        fits.add(() -> fit(group, fold, candidate));
       }
     }
     threads.runAll(fits);
     folds.add(results);
-    progress.foldEnded(fold, results.metrics()[best(results.metrics())]);
+    double best = results.metrics()[best(results.metrics())];
+    progress.announce(String.format(Locale.ROOT, "best metric of fold %d: %.6g", fold + 1, best));
     return results.metrics();
+  }
+
+  /** Runs on a thread whose job description may be changed. */
+  private void fit(CandidateGroup group, int fold, int candidate) {
+    spark.setJobDescription(
+        String.format(
+            Locale.ROOT,
+            "%s: fold %d of %d, candidate %d of %d",
+            uid,
+            fold + 1,
+            numFolds,
+            candidate + 1,
+            grid.size()));
+    group.evaluate(candidate);
+    LOG.info("{}: {}", uid, showCount(numFitted.incrementAndGet()));
+  }
+
+  private String showCount(int count) {
+    String inWords = count + " of " + numFolds * grid.size() + " fits";
+    progress.counted(count, (double) numFolds * grid.size(), inWords);
+    return inWords;
   }
 
   /** Returns whether an evaluated fold counts; one without positives has no AUC, for example. */
@@ -154,7 +187,14 @@ public final class Search implements AutoCloseable {
 
   /** Reports that the caller now fits this candidate on all rows. */
   public void reportChoice(int candidate, double metric) {
-    progress.chose(candidate, metric);
+    progress.announce(
+        String.format(
+            Locale.ROOT,
+            "fitting candidate %d of %d (metric %.6g) on all rows",
+            candidate + 1,
+            grid.size(),
+            metric));
+    progress.close(); // That fit shows its own progress.
   }
 
   /** Returns each candidate's mean metric over the folds that define it. */
@@ -209,6 +249,7 @@ public final class Search implements AutoCloseable {
   @Override
   public synchronized void close() {
     isClosed = true;
+    progress.close();
     threads.close();
     if (!spark.isStopped()) {
       cleanups.forEach(Runnable::run);

@@ -18,7 +18,7 @@ import scala.jdk.javaapi.CollectionConverters;
 final class LeakDetector {
   /** These serve all fits of a JVM. */
   private static final String SHARED_THREADS =
-      "triptych-(call-timeouts|call-watches|gang-timer|transfer).*";
+      "triptych-(call-timeouts|call-watches|gang-timer|progress|transfer).*";
 
   private final JavaSparkContext spark = SparkSessions.localContext();
   private final Set<Integer> rddsBefore = Set.copyOf(spark.getPersistentRDDs().keySet());
