@@ -6,6 +6,7 @@ from pyspark.ml import recommendation
 
 import triptych
 from conftest import classic_only
+from triptych.ml.classification import LogisticRegression
 
 
 @pytest.fixture(scope="module")
@@ -39,12 +40,48 @@ def test_a_comparison_prints_as_the_report_only_in_zeppelin(found, monkeypatch):
     assert f"{found}" == found.summary
 
 
-@classic_only
-def test_a_comparison_is_logged_to_mlflow(found, tmp_path, monkeypatch):
+@pytest.fixture
+def mlflow(tmp_path, monkeypatch):
     mlflow = pytest.importorskip("mlflow")
     monkeypatch.setenv("MLFLOW_ALLOW_FILE_STORE", "true")  # a database needs more than mlflow-skinny
     mlflow.set_tracking_uri((tmp_path / "mlruns").as_uri())
+    return mlflow
 
+
+@classic_only
+def test_the_times_of_whole_fits_are_logged_to_mlflow(data, mlflow):
+    result = triptych.compare(data, estimator=LogisticRegression(regParam=0.01), modes="sync,async", budget="40s")
+
+    result.log_to_mlflow()
+
+    *nested, comparison = mlflow.search_runs(output_format="list", order_by=["start_time DESC"])
+    sync = result.ranking.query("question == 'best-effort' and mode == 'sync'")["seconds"].item()
+    assert comparison.data.metrics["fitSeconds.sync"] == sync
+    history = mlflow.MlflowClient().get_metric_history
+    assert sync in [fit.value for run in nested for fit in history(run.info.run_id, "fitSeconds")]
+
+
+@classic_only
+def test_a_model_is_logged_to_the_active_mlflow_run_or_a_new_one(data, mlflow):
+    model = LogisticRegression(regParam=0.01).fit(data)
+
+    triptych.log_to_mlflow(model)
+    with mlflow.start_run(run_name="mine"):
+        triptych.log_to_mlflow(model)
+        assert mlflow.active_run() is not None
+
+    runs = mlflow.search_runs(output_format="list")
+    assert sorted(run.info.run_name for run in runs) == ["mine", "triptych.fit"]
+    for run in runs:
+        logged = mlflow.MlflowClient().get_metric_history(run.info.run_id, "objective")
+        assert [(at.step, at.value) for at in logged] == [
+            (at.updates, at.objective) for at in triptych.trace(model).collect()
+        ]
+        assert mlflow.artifacts.load_text(run.info.artifact_uri + "/plan.txt") == triptych.plan(model)
+
+
+@classic_only
+def test_a_comparison_is_logged_to_mlflow(found, mlflow):
     found.log_to_mlflow()
 
     *modes, comparison = mlflow.search_runs(output_format="list", order_by=["start_time DESC"])

@@ -13,6 +13,7 @@ from triptych import _aliases  # noqa: F401
 
 # isort: split
 import atexit
+import contextlib
 from typing import Any, Optional
 
 from pyspark.sql import DataFrame, SparkSession
@@ -21,9 +22,10 @@ from pyspark.sql.utils import is_remote
 from triptych import _jar, ml  # ml registers the class names that saved estimators have
 from triptych._classic import classic_session as _classic_session
 from triptych._comparison import Comparison, compare
+from triptych._comparison import log_trace as _log_trace
 from triptych._recommend import recommend
 
-__all__ = ["Comparison", "compare", "jar", "plan", "recommend", "session", "trace"]
+__all__ = ["Comparison", "compare", "jar", "log_to_mlflow", "plan", "recommend", "session", "trace"]
 
 
 def jar() -> str:
@@ -60,6 +62,20 @@ def plan(model: object) -> str:
     """
     _classic_session("plan", "the server logs the plan of a fit")
     return _run(model).plan()
+
+
+def log_to_mlflow(model: object) -> None:
+    """Logs a model's trace, and its plan as ``plan.txt``, to the active MLflow run, or else to a new one.
+
+    model : what ``fit`` has returned in this session, also that of a pipeline or a validator
+    """
+    import mlflow
+
+    points = [row.asDict() for row in trace(model).collect()]
+    active = mlflow.active_run()
+    with contextlib.nullcontext(active) if active else mlflow.start_run(run_name="triptych.fit") as run:
+        _log_trace(run, points)
+        mlflow.log_text(plan(model), "plan.txt")
 
 
 def _run(model: Any) -> Any:

@@ -3,8 +3,10 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import sys
 import tempfile
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional, Union
 
@@ -72,26 +74,30 @@ class Comparison:
     def log_to_mlflow(self) -> None:
         """Logs a run that has the report, with a nested one for each run of the comparison.
 
-        Those have their settings as params, and the objective over updates and training time.
+        The outer run has each candidate's ``fitSeconds``, the whole-fit time that decides the verdict. The nested ones
+        have their settings as params, the objective over updates and training time, and ``fitSeconds`` of every
+        finished fit by round, where 0 is the warm-up.
         """
         import mlflow
-        from mlflow.entities import Metric
 
         with mlflow.start_run(run_name="triptych.compare", description=self.headline, nested=True):
             with tempfile.TemporaryDirectory() as folder:
                 self.save(folder)
                 mlflow.log_artifacts(folder)
-                runs = json.loads(Path(folder, "runs.json").read_text(encoding="utf-8"))["runs"]
-            for name, run in zip(self.runs["run"], runs):
+                file = json.loads(Path(folder, "runs.json").read_text(encoding="utf-8"))
+            candidates = file.get("fits", {}).get("candidates", [])
+            if candidates:
+                ranked = self.ranking.query("question == 'best-effort'").dropna(subset="seconds")
+                mlflow.log_metrics({_fit_metric(row.mode): row.seconds for row in ranked.itertuples()})
+            timings = {candidate.get("run"): candidate["timings"] for candidate in candidates}
+            for index, (name, run) in enumerate(zip(self.runs["run"], file["runs"])):
                 with mlflow.start_run(run_name=name, nested=True) as logged:
                     mlflow.log_params({name: run[name] for name in ("mode", "algorithm")} | run["settings"])
                     mlflow.log_metrics({name: run[name] for name in ("finalObjective", "trainSeconds") if name in run})
-                    start = logged.info.start_time
-                    trace = [
-                        Metric("objective", at["objective"], start + round(1000 * at["seconds"]), at["updates"])
-                        for at in run["trace"]
-                    ]
-                    mlflow.MlflowClient().log_batch(logged.info.run_id, metrics=trace)
+                    log_trace(logged, run["trace"])
+                    for fit in timings.get(index, []):
+                        if fit["finished"]:
+                            mlflow.log_metric("fitSeconds", fit["seconds"], step=fit["round"])
 
     def _frame(self, table: Any) -> pandas.DataFrame:
         return DataFrame(table, self._spark).toPandas()
@@ -107,6 +113,25 @@ class Comparison:
 
     def _repr_html_(self) -> str:
         return self._done.reportFrame(900)
+
+
+def log_trace(run: Any, trace: Sequence[Mapping[str, Any]]) -> None:
+    """Logs a trace to an MLflow run, with updates as steps and the training clock as time."""
+    import mlflow
+    from mlflow.entities import Metric
+
+    metrics = [
+        Metric(name, at[name], run.info.start_time + round(1000 * at["seconds"]), at["updates"])
+        for at in trace
+        for name in ("objective", "validationLoss", "validationMetric")
+        if at.get(name) is not None
+    ]
+    mlflow.MlflowClient().log_batch(run.info.run_id, metrics=metrics)
+
+
+def _fit_metric(label: str) -> str:
+    """MLflow allows no commas or parentheses in a name."""
+    return "fitSeconds." + "_".join(re.findall(r"[\w.-]+", label))
 
 
 def _is_in_zeppelin() -> bool:
