@@ -69,14 +69,14 @@ class DocumentedValuesTest {
   private static List<String> listedValues(String flag) throws IOException {
     String description =
         Files.readAllLines(Path.of("../docs/reference/options.md")).stream()
-            .filter(line -> line.startsWith("| `" + flag + " "))
-            .map(line -> line.substring(line.indexOf("` | ") + 4))
+            .filter(line -> line.startsWith("- `" + flag + " "))
+            .map(line -> line.substring(line.indexOf("`: ") + 3))
             .findFirst()
             .orElseThrow();
     String list =
         description
             .replaceAll(" \\([^)]*\\)|\\[\\S*]", "")
-            .replaceAll("[.;] .*|,? for [^,:]*(?=\\.)", "")
+            .replaceAll("[.;]( .*|$)|,? for [^,:]*(?=\\.)", "")
             .replaceAll("^.*: |^One or more of ", "");
     return Arrays.stream(list.split(",? (or|and) |, "))
         .filter(value -> value.matches("[a-z][\\w:-]+") && !value.equals("file"))

@@ -1,10 +1,13 @@
 package dev.triptych.docs;
 
 import dev.triptych.cli.Triptych;
+import dev.triptych.ml.settings.Keys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +35,14 @@ final class OptionsPage {
           "report",
           "datasets");
 
+  private static final String HEAD =
+      """
+      # Options
+
+      This page is generated from `--help-all`. `train` takes a single `--mode`, and `--explain` to \
+      print its plan. `simulate` and `advise` also take the options of `compare`.
+      """;
+
   private OptionsPage() {}
 
   /** Run it in the folder {@code compare}. */
@@ -48,45 +59,47 @@ final class OptionsPage {
           .getSubcommands()
           .forEach((inner, command) -> commands.put(name + " " + inner, command));
     }
-    StringBuilder page =
-        new StringBuilder(
-            "# Options\n\nThe options shown by `--help-all`. `train` accepts those of"
-                + " `compare` with a single `--mode`; `simulate` and `advise` add their own. `predict` and `recommend` also take the file format and Spark options. This page is"
-                + " generated from the code.\n");
-    Set<String> ofCompare =
-        all.get("compare").getCommandSpec().options().stream()
-            .map(OptionsPage::row)
-            .collect(Collectors.toSet());
-    for (String command : commands.keySet()) {
-      List<OptionSpec> options =
-          commands.get(command).getCommandSpec().options().stream()
-              .filter(option -> !option.usageHelp() && !option.versionHelp())
-              .filter(
-                  option ->
-                      !List.of("simulate", "predict", "recommend").contains(command)
-                          || !ofCompare.contains(row(option)))
-              .toList();
-      if (options.isEmpty()) {
-        continue;
-      }
-      page.append("\n## ").append(command).append("\n\n| Option | Description |\n|---|---|\n");
-      options.forEach(option -> page.append(row(option)));
-    }
+    StringBuilder page = new StringBuilder(HEAD);
+    Set<String> described = new HashSet<>();
+    commands.forEach((name, command) -> page.append(section(name, command, described)));
     return page.toString();
   }
 
-  private static String row(OptionSpec option) {
+  /** Names without a description what an earlier section has described. */
+  private static String section(String name, CommandLine command, Set<String> described) {
+    StringBuilder items = new StringBuilder();
+    List<String> repeated = new ArrayList<>();
+    for (OptionSpec option : command.getCommandSpec().options()) {
+      if (option.usageHelp() || option.versionHelp()) {
+        continue;
+      }
+      String item = item(option);
+      if (described.add(item)) {
+        items.append(
+            name.equals("compare") ? item : item.replace(Keys.TOPOLOGIES, "A graph, as above"));
+      } else if (!name.equals("simulate")) {
+        repeated.add("`" + option.longestName() + "`");
+      }
+    }
+    if (!repeated.isEmpty()) {
+      items.append("- As above: ").append(String.join(", ", repeated)).append(".\n");
+    }
+    String title = name.equals("compare") ? "train and compare" : name;
+    return items.isEmpty() ? "" : "\n## " + title + "\n" + items;
+  }
+
+  private static String item(OptionSpec option) {
     String description =
         Arrays.stream(option.description())
             .map(line -> line.replace("${DEFAULT-VALUE}", option.defaultValueString()))
             .collect(Collectors.joining(" "));
     String value = option.arity().max() > 0 ? " " + option.paramLabel() : "";
-    return "| `%s%s` | %s |\n"
+    return "- `%s%s`: %s\n"
         .formatted(
             option.longestName(),
-            value.replace("|", "\\|"),
+            value,
             description
-                .replace("|", "\\|")
+                .replace("; see train --explain", "")
                 .replace("<", "&lt;")
                 .replace("*", "\\*")
                 .replace("%%", "%"));

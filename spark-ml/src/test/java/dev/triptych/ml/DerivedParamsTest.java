@@ -72,7 +72,7 @@ class DerivedParamsTest {
   @Test
   void theReferencePageListsTheDeclaredParams() throws IOException {
     Path page = Path.of("../docs/reference/params.md");
-    String header = "| Param | Option | Meaning |\n|---|---|---|\n";
+    String header = "| Param | Option |\n|---|---|\n";
     String rows = Keys.params().stream().map(this::row).collect(Collectors.joining());
     String old = Files.readString(page);
     int start = old.indexOf(header) + header.length();
@@ -82,8 +82,7 @@ class DerivedParamsTest {
 
   private String row(Key<?> key) {
     String option = key.name() == null ? (key == Keys.MODE ? "`--mode`" : "–") : "`" + key + "`";
-    String meaning = StringUtils.capitalize(key.param().doc()).replace("<", "&lt;");
-    return "| `%s` | %s | %s |\n".formatted(key.paramName(), option, meaning);
+    return "| `%s` | %s |\n".formatted(key.paramName(), option);
   }
 
   private String python(Key<?> key) throws ReflectiveOperationException {
