@@ -28,7 +28,7 @@ def test_the_notebook_names_its_runs_and_shows_a_report_and_a_chart(monkeypatch)
     data = {kind: content for output in outputs for kind, content in output.get("data", {}).items()}
     assert data["text/html"].startswith("<iframe")
     assert "image/png" in data
-    assert "whole fits: warm-up" in "".join(output.text for output in outputs if output.get("name") == "stderr")
+    assert ", whole fit " in "".join(output.text for output in outputs if output.get("name") == "stderr")
 
 
 def save(notebook):

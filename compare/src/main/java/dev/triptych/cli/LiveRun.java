@@ -38,7 +38,7 @@ final class LiveRun implements Progress.Step {
   @Override
   public synchronized void progressed(double done, double all) {
     display.progressed(done, all);
-    progress = phase + text("epoch %.2f of %s", Math.min(done, all), all);
+    progress = phase + ProgressDisplay.epoch(done, all);
   }
 
   @Override

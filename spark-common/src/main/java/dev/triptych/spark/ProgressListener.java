@@ -14,7 +14,7 @@ public interface ProgressListener {
 
   /**
    * @param epochsDone examples processed / n so far
-   * @param epochs to do in all
+   * @param epochs to do in all; infinite for a run that ends when it has converged
    */
   void progressed(double epochsDone, double epochs);
 

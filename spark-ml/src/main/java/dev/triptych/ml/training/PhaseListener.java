@@ -17,7 +17,12 @@ final class PhaseListener implements ProgressListener {
   private final @Nullable Validator validator;
   private double endOfWarmStart = Double.POSITIVE_INFINITY;
 
-  PhaseListener(ProgressListener next, double labelUnit, @Nullable Validator validator) {
+  // The limit on the passes of L-BFGS is only a safeguard, which says nothing about the time left.
+  private boolean isOpenEnded;
+
+  PhaseListener(
+      ProgressListener next, double labelUnit, @Nullable Validator validator, boolean isOpenEnded) {
+    this.isOpenEnded = isOpenEnded;
     this.next = next;
     this.labelUnit = labelUnit;
     this.validator = validator;
@@ -33,7 +38,7 @@ final class PhaseListener implements ProgressListener {
     if (epochsDone > endOfWarmStart) {
       began(Phase.MAIN);
     }
-    next.progressed(epochsDone, epochs);
+    next.progressed(epochsDone, isOpenEnded ? Double.POSITIVE_INFINITY : epochs);
     if (validator != null && !Double.isNaN(validator.latestLoss())) {
       next.validated(labelUnit * labelUnit * validator.latestLoss());
     }
@@ -42,6 +47,7 @@ final class PhaseListener implements ProgressListener {
   @Override
   public synchronized void began(Phase phase) {
     endOfWarmStart = Double.POSITIVE_INFINITY;
+    isOpenEnded |= phase == Phase.REFINEMENT;
     next.began(phase);
   }
 

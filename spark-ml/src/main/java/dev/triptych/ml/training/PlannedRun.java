@@ -8,6 +8,7 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Planner;
@@ -266,7 +267,10 @@ public final class PlannedRun implements Training {
 
   private PhaseListener listener(ProgressListener progress, @Nullable ValidatedFit validated) {
     return new PhaseListener(
-        progress, labelUnit(), validated == null ? null : validated.validator());
+        progress,
+        labelUnit(),
+        validated == null ? null : validated.validator(),
+        plan.lbfgs() != null && !plan.main().epochs().reason().equals(Choice.SET));
   }
 
   private Budget inPlanUnit(Budget budget) {

@@ -229,8 +229,7 @@ public final class ProgressDisplay implements ProgressListener, AutoCloseable {
   /** A phase that counts nothing shows Spark's latest stage. */
   private String work(@Nullable SparkContext spark) {
     if (latest != null) {
-      String all = text(latest.all == Math.rint(latest.all) ? "%.0f" : "%s", latest.all);
-      return latest.mayEndEarly ? text("epoch %.1f of %s", latest.done, all) : amount;
+      return latest.mayEndEarly ? epoch(latest.done, latest.all) : amount;
     }
     return spark == null || spark.isStopped()
         ? ""
@@ -238,6 +237,13 @@ public final class ProgressDisplay implements ProgressListener, AutoCloseable {
             .max(Comparator.comparingInt(StageData::stageId))
             .map(ProgressDisplay::describe)
             .orElse("");
+  }
+
+  /** Returns text such as {@code epoch 2.5 of 10}, without a limit that is infinite. */
+  public static String epoch(double done, double all) {
+    String limit =
+        Double.isInfinite(all) ? "" : text(all == Math.rint(all) ? " of %.0f" : " of %.1f", all);
+    return text("epoch %.1f", Math.min(done, all)) + limit;
   }
 
   private static String describe(StageData stage) {
@@ -252,6 +258,7 @@ public final class ProgressDisplay implements ProgressListener, AutoCloseable {
       return "at most " + duration(budget.getAsDouble()) + " left";
     } else if (first == null
         || latest == null
+        || Double.isInfinite(latest.all)
         || latest.done <= first.done
         || latest.seconds - first.seconds < MIN_OBSERVED_SECONDS) {
       return "";

@@ -43,10 +43,12 @@ class ProgressDisplayTest {
         .doesNotContain("\n");
 
     display.began(Phase.REFINEMENT);
-    display.progressed(1, 50);
+    display.progressed(1, Double.POSITIVE_INFINITY);
+    seconds = 7;
+    display.progressed(3, Double.POSITIVE_INFINITY);
     display.validated(0.5);
-    assertThat(tick(display, 6))
-        .contains("fit: refinement, epoch 1.0 of 50, validation loss 0.50000, 6 s\033");
+    assertThat(tick(display, 8))
+        .contains("fit: refinement, epoch 3.0, validation loss 0.50000, 8 s\033");
 
     display.close();
     assertThat(tick(display, 60)).isEqualTo(ProgressOutput.TERMINAL.erasure());
