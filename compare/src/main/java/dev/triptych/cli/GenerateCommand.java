@@ -186,7 +186,10 @@ final class GenerateCommand extends Subcommand {
       }
       if (progress != null) {
         ConsoleProgress.logEnd(
-            err(), name, progress, text("%,d rows, %,d bytes", to - from, bytes));
+            err(),
+            name,
+            progress,
+            text("%,d parts, %,d rows, %,d bytes", numParts, to - from, bytes));
       }
     }
   }

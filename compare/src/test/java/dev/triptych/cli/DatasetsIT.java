@@ -101,7 +101,7 @@ class DatasetsIT {
             "3",
             "--gzip");
     assertThat(generated.status()).as(generated.err()).isZero();
-    assertThat(generated.err()).contains("part 3 of 3 (100%)", "3,000 rows").hasLineCount(2);
+    assertThat(generated.err()).contains("3 parts", "3,000 rows").hasLineCount(2);
     assertThat(names(folder))
         .containsExactly("part-00000.libsvm.gz", "part-00001.libsvm.gz", "part-00002.libsvm.gz");
     JsonNode ofFiles =
