@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import dev.triptych.experiment.Arguments;
 import dev.triptych.experiment.Scope;
 import java.lang.reflect.Field;
 import java.util.LinkedHashMap;
@@ -81,7 +82,6 @@ record CommandText(CommandSpec spec, SparkConf conf) {
   }
 
   private String quoted(String argument) {
-    String shown = Secrets.hidden(argument, conf);
-    return shown.matches("[\\w@%+=:,./-]+") ? shown : "'" + shown.replace("'", "'\\''") + "'";
+    return Arguments.quoted(Secrets.hidden(argument, conf));
   }
 }

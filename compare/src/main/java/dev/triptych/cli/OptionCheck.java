@@ -95,6 +95,12 @@ record OptionCheck(Settings settings) {
 
   private void checkCheckpoints() {
     requireWith(Keys.CHECKPOINT_EVERY, Keys.CHECKPOINT_DIR);
+    for (Key<?> key : List.of(Keys.TOPOLOGY, Keys.DELAY_RULE)) {
+      require(
+          settings.all(key).size() == 1 || !settings.usesCheckpoints(),
+          "%s: expected one value with --checkpoint-dir or --resume",
+          key);
+    }
     Integer seeds = settings.find(ComparisonKeys.SEEDS);
     require(
         seeds == null || seeds == 1 || !settings.usesCheckpoints(),

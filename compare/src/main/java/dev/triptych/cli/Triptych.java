@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.commons.io.IOUtils;
+import org.apache.commons.lang3.StringUtils;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkConf;
 import org.apache.spark.util.Utils;
@@ -120,7 +121,9 @@ public final class Triptych extends Subcommand {
             : List.of();
     String nearest =
         suggestions.isEmpty() ? "" : "; did you mean " + String.join(" or ", suggestions) + "?";
-    complain(e.getCommandLine().getErr(), inWords(e) + nearest);
+    complain(
+        e.getCommandLine().getErr(),
+        asTyped(inWords(e), e.getCommandLine(), List.of(args)) + nearest);
     return ExitStatus.BAD_INPUT;
   }
 
@@ -129,7 +132,8 @@ public final class Triptych extends Subcommand {
     for (Throwable cause = e; cause != null; cause = cause.getCause()) {
       boolean badInput = cause instanceof InvalidInputException;
       if (badInput || cause instanceof RunStoppedException) {
-        complain(err, String.valueOf(cause.getMessage()));
+        complain(
+            err, asTyped(String.valueOf(cause.getMessage()), commandLine, parsed.originalArgs()));
         return badInput ? ExitStatus.BAD_INPUT : ExitStatus.STOPPED_SHORT;
       }
     }
@@ -141,6 +145,18 @@ public final class Triptych extends Subcommand {
       complain(err, "set TRIPTYCH_TRACE=1 for a stack trace");
     }
     return ExitStatus.INTERNAL_ERROR;
+  }
+
+  /** Makes a message about an option with several names begin with the one that the user typed. */
+  private static String asTyped(String message, CommandLine command, List<String> args) {
+    String named = StringUtils.substringBefore(message.replace(':', ' '), " ");
+    OptionSpec option = named.startsWith("--") ? command.getCommandSpec().findOption(named) : null;
+    return args.stream()
+        .map(argument -> StringUtils.substringBefore(argument, "="))
+        .filter(flag -> option != null && List.of(option.names()).contains(flag))
+        .findFirst()
+        .map(flag -> flag + message.substring(named.length()))
+        .orElse(message);
   }
 
   /** Returns why a run failed, in one line without secrets. */

@@ -23,6 +23,11 @@ public record Arguments(String command, Map<String, String> options, Map<String,
     return options.containsKey(option);
   }
 
+  /** Returns a word as a shell reads it back. */
+  public static String quoted(String word) {
+    return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
   /** Returns a copy of the options, without those in some roles. */
   Map<String, String> without(Key.Role... roles) {
     Map<String, String> kept = new LinkedHashMap<>(options);

@@ -1,7 +1,6 @@
 package dev.triptych.experiment;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
 import dev.triptych.core.family.ratings.FeedbackPlan;
 import dev.triptych.core.family.ratings.RatingsPlan;
@@ -46,7 +45,7 @@ record EstimatorCall(
     String start = objective(experiment.problem().model);
     if (start == null
         || variant.mode() == Mode.MLLIB
-        || (variant.mode() == Mode.ASYNC && variant.transport() != Transport.SOCKET)
+        || variant.usesSharedMemory()
         || (problem.ratings() != null && !estimatorStepsOnSingleRatings())) {
       return null;
     }
@@ -109,18 +108,18 @@ record EstimatorCall(
       params.put(
           "syncAlgorithm",
           algorithm == SyncSettings.Algorithm.LBFGS && isPlanned ? null : algorithm.optionName());
-      params.put(
-          variant.isModelParallel() ? "syncParallelism" : "aggregation",
-          variant.way().isEmpty() ? null : variant.way());
+      variant.choices().forEach((key, value) -> params.put(key.paramName(), value));
       return;
     } else if (variant.mode() == Mode.GOSSIP) {
-      params.put("gossipAlgorithm", names(Keys.GOSSIP_ALGORITHM) ? variant.way() : null);
+      params.put(
+          "gossipAlgorithm",
+          names(Keys.GOSSIP_ALGORITHM) ? variant.choice(Keys.GOSSIP_ALGORITHM) : null);
     }
     // An estimator has no standalone servers.
     Settings own = settings.isSet(Keys.SERVERS) ? settings.without(Keys.DEPLOYMENT) : settings;
     Keys.params().stream()
         .filter(key -> key.appliesTo(own.mode()) && !key.appliesTo(Architecture.SYNC))
-        .filter(key -> key.role() == Key.Role.TRAINING)
+        .filter(key -> key.role() == Key.Role.TRAINING || key == Keys.TOPOLOGY)
         .forEach(key -> add(params, own, key));
   }
 

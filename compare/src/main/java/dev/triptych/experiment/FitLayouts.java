@@ -61,7 +61,9 @@ record FitLayouts(Experiment experiment, LoadedProblem problem, Resources resour
     Experiment training = experiment.training(usual, new Choice<>(count, Choice.SET));
     String label = usual.label() + " on all executors";
     return new Setup(
-        new Variant(usual.mode(), usual.way(), label, false, usual.question()), training, training);
+        new Variant(usual.mode(), usual.choices(), label, false, usual.question()),
+        training,
+        training);
   }
 
   /** Returns text such as {@code 2 replicas of 4 cores on 2 of 4 executors}. */

@@ -1,12 +1,11 @@
 package dev.triptych.experiment;
 
-import dev.triptych.async.train.Transport;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.training.Steps;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
-import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.algorithm.RoundAlgorithm;
 import dev.triptych.ml.settings.Keys;
+import dev.triptych.ml.training.GossipRunner;
 import dev.triptych.report.RunsFile.Question;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -79,9 +78,9 @@ final class Lineup {
   private static boolean canShareSteps(Experiment experiment, Variant variant) {
     return switch (variant.mode()) {
       case SYNC -> !variant.isModelParallel();
-      case ASYNC -> variant.transport() == Transport.SOCKET;
+      case ASYNC -> !variant.usesSharedMemory();
       case GOSSIP -> {
-        GossipAlgorithm algorithm = GossipAlgorithms.byName(variant.way());
+        GossipAlgorithm algorithm = GossipRunner.algorithm(variant.settings(experiment));
         // Without rounds, nodes cannot average their weights over time as the default does.
         yield algorithm.usesOptimizer()
             && (algorithm instanceof RoundAlgorithm || experiment.settings().isSet(Keys.OPTIMIZER));

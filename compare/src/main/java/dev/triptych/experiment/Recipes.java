@@ -1,7 +1,6 @@
 package dev.triptych.experiment;
 
 import dev.triptych.async.protocol.ValueFormat;
-import dev.triptych.async.train.Transport;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.gossip.algorithm.GossipAlgorithm;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
@@ -11,8 +10,6 @@ import dev.triptych.ml.settings.Keys;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.data.DataSource;
 import java.math.BigDecimal;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.spark.sql.AnalysisException;
@@ -47,7 +44,7 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
     Map<String, String> options = optionsOf(variant);
     EstimatorCall estimator = new EstimatorCall(experiment, problem, variant, run);
     if (estimator.numReplicas() != null) {
-      options.put("--model-replicas", "--model-replicas " + estimator.numReplicas());
+      put(options, Keys.MODEL_REPLICAS, estimator.numReplicas());
     } else {
       options.remove("--model-replicas");
     }
@@ -56,41 +53,48 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
         && !alternates
         && experiment.problem().model.isFlexible()
         && !experiment.mayValidate()) {
-      options.put(
-          "--sync-algorithm",
-          "--sync-algorithm " + experiment.settings().get(Keys.SYNC_ALGORITHM).optionName());
+      put(
+          options,
+          Keys.SYNC_ALGORITHM,
+          experiment.settings().get(Keys.SYNC_ALGORITHM).optionName());
     }
     if (problem.ratings() != null) {
       RatingsProblemLoader.keepSingleRatings(experiment, options);
     }
-    List<String> words = new ArrayList<>(List.of("bin/triptych train"));
-    words.addAll(options.values());
-    words.add("--mode " + variant.mode().optionName());
-    switch (variant.mode()) {
-      case SYNC ->
-          words.add(
-              variant.way().isEmpty() || alternates
-                  ? ""
-                  : (variant.isModelParallel() ? "--parallelism " : "--aggregation ")
-                      + variant.way());
-      case ASYNC ->
-          words.add(variant.transport() == Transport.SOCKET ? "" : "--transport " + variant.way());
-      case GOSSIP ->
-          words.add(
-              !estimator.names(Keys.GOSSIP_ALGORITHM) ? "" : "--gossip-algorithm " + variant.way());
-      case MLLIB -> {}
+    put(options, "--mode", variant.mode().optionName());
+    variant
+        .choices()
+        .forEach(
+            (key, value) -> {
+              if (!alternates && needsChoice(key, variant, estimator)) {
+                put(options, key, value);
+              }
+            });
+    if (estimator.names(Keys.WORKERS)) {
+      put(options, Keys.WORKERS, problem.data().numWorkers());
     }
-    words.add(!estimator.names(Keys.WORKERS) ? "" : "--workers " + problem.data().numWorkers());
     Double epochs = experiment.epochs();
     if (epochs != null || (experiment.hasTarget() && !alternates)) {
-      words.add("--epochs " + plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
+      put(options, Keys.EPOCHS, plain(Objects.requireNonNullElse(epochs, RunLimits.MAX_EPOCHS)));
     }
-    words.removeIf(String::isEmpty);
-
     return new Recipe(
-        hasSharedData ? String.join(" ", words) : null,
+        hasSharedData ? "bin/triptych train " + String.join(" ", options.values()) : null,
         estimator.text(),
         options.keySet().stream().filter(experiment.arguments()::lacksParam).toList());
+  }
+
+  /** Returns false if a training would make the same choice without the option. */
+  private boolean needsChoice(Key<?> key, Variant variant, EstimatorCall estimator) {
+    if (key == Keys.GOSSIP_ALGORITHM) {
+      return estimator.names(key);
+    }
+    return key == Keys.TRANSPORT
+        ? variant.usesSharedMemory()
+        : variant.mode() == Mode.SYNC || experiment.settings().isSet(key);
+  }
+
+  private static void put(Map<String, String> options, Object flag, Object value) {
+    options.put(flag.toString(), flag + " " + Arguments.quoted(value.toString()));
   }
 
   /**
@@ -131,12 +135,13 @@ record Recipes(Experiment experiment, LoadedProblem problem, boolean hasSharedDa
 
   private static boolean applies(Key<?> key, Variant variant) {
     String owner = key.algorithm();
+    String algorithm = variant.choice(Keys.GOSSIP_ALGORITHM);
     return key.appliesTo(variant.mode().architecture())
-        && (variant.mode() != Mode.GOSSIP
+        && (algorithm == null
             || owner.isEmpty()
-            || owner.equals(variant.way())
+            || owner.equals(algorithm)
             || (owner.equals(Key.ROUNDS)
-                && GossipAlgorithms.byName(variant.way()) instanceof RoundAlgorithm));
+                && GossipAlgorithms.byName(algorithm) instanceof RoundAlgorithm));
   }
 
   static String plain(double value) {

@@ -2,6 +2,7 @@ package dev.triptych.experiment;
 
 import dev.triptych.async.train.Transport;
 import dev.triptych.core.OptionName;
+import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.report.RunsFile.Protocol;
@@ -10,24 +11,36 @@ import dev.triptych.sync.SyncSettings;
 import dev.triptych.sync.SyncSettings.Aggregation;
 import dev.triptych.sync.SyncSettings.Parallelism;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One way to train that an experiment times.
  *
- * @param way value of the mode's own option: {@code --aggregation}, {@code --transport} or {@code
- *     --gossip-algorithm}; empty where the planner chooses the aggregation
- * @param label such as {@code async}, {@code async-memory} or {@code gossip-extra}; also the folder
+ * @param choices its value of each option of its mode that takes several, as text; without an
+ *     aggregation where the planner chooses that
+ * @param label such as {@code async}, {@code async-memory} or {@code gossip-ring}; also the folder
  *     of its weights
  * @param slowed whether there is a straggler
  * @param question that its runs answer
  */
-record Variant(Mode mode, String way, String label, boolean slowed, Question question) {
-  /** The way of the model-parallel variant of sync mode. */
-  private static final String MODEL = Parallelism.MODEL.optionName();
+record Variant(
+    Mode mode, Map<Key<?>, String> choices, String label, boolean slowed, Question question) {
+
+  /** The values that a label leaves out. */
+  private static final Set<String> USUAL = Set.of("tree", "socket", "none");
 
   boolean isModelParallel() {
-    return mode == Mode.SYNC && way.equals(MODEL);
+    return choice(Keys.PARALLELISM) == Parallelism.MODEL;
+  }
+
+  /** Returns null for an option of another mode, or one that the planner chooses. */
+  <T> @Nullable T choice(Key<T> key) {
+    String text = choices.get(key);
+    return text == null ? null : key.parse(text);
   }
 
   /** Returns the settings of this candidate among those of an experiment. */
@@ -36,24 +49,25 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
     if (mode == Mode.MLLIB || isExtra()) {
       own = own.with(Keys.SYNC_ALGORITHM, SyncSettings.Algorithm.SGD);
     }
-    if (mode != Mode.SYNC || !experiment.compares()) {
-      return own;
-    } else if (isModelParallel()) {
-      return own.with(Keys.AGGREGATION, Aggregation.ALL_REDUCE);
-    }
-    return own.with(Keys.AGGREGATION, way.isEmpty() ? null : Keys.AGGREGATION.parse(way));
+    return mode != Mode.SYNC || !experiment.compares()
+        ? own
+        : own.with(
+            Keys.AGGREGATION,
+            isModelParallel() ? Aggregation.ALL_REDUCE : choice(Keys.AGGREGATION));
   }
 
-  /** Keeps this variant's value of each option that takes several. */
+  /** Keeps this variant's value of each option that has several. */
   Settings select(Settings all) {
     Settings own =
-        all.with(Keys.MODE, mode.architecture())
-            .replacing(Keys.PARALLELISM, isModelParallel() ? Parallelism.MODEL : Parallelism.DATA);
-    return switch (mode) {
-      case ASYNC -> own.replacing(Keys.TRANSPORT, transport());
-      case GOSSIP -> own.replacing(Keys.GOSSIP_ALGORITHM, way);
-      case SYNC, MLLIB -> own;
-    };
+        all.with(Keys.MODE, mode.architecture()).replacing(Keys.PARALLELISM, Parallelism.DATA);
+    for (Key<?> key : choices.keySet()) {
+      own = own.isSet(key) ? select(own, key) : own;
+    }
+    return own;
+  }
+
+  private <T> Settings select(Settings all, Key<T> key) {
+    return all.with(key, choice(key));
   }
 
   /** Returns true if it runs only to compare the architectures, and keeps no model. */
@@ -62,20 +76,16 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
   }
 
   Variant withoutStraggler() {
-    return new Variant(mode, way, label, false, question);
+    return new Variant(mode, choices, label, false, question);
   }
 
   Variant answering(Question other) {
-    return new Variant(
-        mode,
-        way,
-        other == Question.SAME_OPTIMIZER ? label + Protocol.SAME_OPTIMIZER_SUFFIX : label,
-        slowed,
-        other);
+    String suffix = other == Question.SAME_OPTIMIZER ? Protocol.SAME_OPTIMIZER_SUFFIX : "";
+    return new Variant(mode, choices, label + suffix, slowed, other);
   }
 
-  Transport transport() {
-    return OptionName.parse(Transport.class, way);
+  boolean usesSharedMemory() {
+    return mode == Mode.ASYNC && choice(Keys.TRANSPORT) != Transport.SOCKET;
   }
 
   String title() {
@@ -84,52 +94,78 @@ record Variant(Mode mode, String way, String label, boolean slowed, Question que
 
   /** Returns all best-effort variants, mode by mode; a straggler follows its control. */
   static List<Variant> all(Experiment experiment) {
-    boolean hasControl =
-        experiment.compares() && !experiment.settings().isSet(ComparisonKeys.NO_CONTROL);
+    Settings settings = experiment.settings();
+    boolean hasControl = experiment.compares() && !settings.isSet(ComparisonKeys.NO_CONTROL);
     boolean anySlow =
         experiment.stragglers().anySlow()
             || (experiment.isRace() && experiment.workers() > 1 && hasControl);
     List<Boolean> slowed = anySlow && hasControl ? List.of(false, true) : List.of(anySlow);
     List<Variant> all = new ArrayList<>();
     for (Mode mode : experiment.modes()) {
-      List<String> ways =
+      List<Map<Key<?>, String>> ways =
           switch (mode) {
             case SYNC -> syncWays(experiment);
-            case ASYNC ->
-                experiment.settings().all(Keys.TRANSPORT).stream()
-                    .map(OptionName::optionName)
-                    .toList();
-            case GOSSIP -> experiment.settings().all(Keys.GOSSIP_ALGORITHM);
-            case MLLIB -> List.of("");
+            case ASYNC -> pairs(settings, Keys.TRANSPORT, Keys.DELAY_RULE);
+            case GOSSIP -> pairs(settings, Keys.GOSSIP_ALGORITHM, Keys.TOPOLOGY);
+            case MLLIB -> List.of(Map.of());
           };
-      for (String way : ways) {
-        boolean plain =
-            List.of("", "tree", "socket").contains(way) || (ways.size() == 1 && mode != Mode.ASYNC);
-        String label = mode.optionName() + (plain ? "" : "-" + way);
+      for (Map<Key<?>, String> way : ways) {
         // MLlib's workers cannot be slowed down.
         for (boolean slow : mode == Mode.MLLIB ? List.of(false) : slowed) {
-          all.add(new Variant(mode, way, label, slow, Question.BEST_EFFORT));
+          all.add(new Variant(mode, way, label(mode, way, ways), slow, Question.BEST_EFFORT));
         }
       }
     }
     return all;
   }
 
-  private static List<String> syncWays(Experiment experiment) {
+  /** Names what tells a way from the others, and shared memory even if there are none. */
+  private static String label(Mode mode, Map<Key<?>, String> way, List<Map<Key<?>, String>> all) {
+    StringBuilder label = new StringBuilder(mode.optionName());
+    way.forEach(
+        (key, value) -> {
+          boolean differs = all.stream().anyMatch(other -> !value.equals(other.get(key)));
+          if ((differs || key == Keys.TRANSPORT) && !USUAL.contains(value)) {
+            label.append('-').append(value.replaceAll("[^\\w.-]+", "-"));
+          }
+        });
+    return label.toString();
+  }
+
+  /** Returns each combination of the values of two options. */
+  private static List<Map<Key<?>, String>> pairs(Settings settings, Key<?> first, Key<?> second) {
+    List<Map<Key<?>, String>> pairs = new ArrayList<>();
+    for (Object one : settings.all(first)) {
+      for (Object other : settings.all(second)) {
+        Map<Key<?>, String> pair = new LinkedHashMap<>(way(first, one));
+        pair.putAll(way(second, other));
+        pairs.add(pair);
+      }
+    }
+    return pairs;
+  }
+
+  private static Map<Key<?>, String> way(Key<?> key, Object value) {
+    return Map.of(key, value instanceof OptionName named ? named.optionName() : value.toString());
+  }
+
+  private static List<Map<Key<?>, String>> syncWays(Experiment experiment) {
     List<Parallelism> kinds = experiment.settings().all(Keys.PARALLELISM);
     boolean plansAggregation =
         !experiment.settings().isSet(Keys.AGGREGATION)
             && (experiment.estimator() != null
                 || (experiment.isPlannedRace() && !experiment.simulatesWorkers()));
-    List<String> ways = new ArrayList<>();
+    List<Map<Key<?>, String>> ways = new ArrayList<>();
     if (kinds.contains(Parallelism.DATA)) {
       ways.addAll(
           plansAggregation
-              ? List.of("")
-              : aggregations(experiment).stream().map(Aggregation::optionName).toList());
+              ? List.of(Map.of())
+              : aggregations(experiment).stream()
+                  .map(each -> way(Keys.AGGREGATION, each))
+                  .toList());
     }
     if (kinds.contains(Parallelism.MODEL)) {
-      ways.add(MODEL);
+      ways.add(way(Keys.PARALLELISM, Parallelism.MODEL));
     }
     return ways;
   }

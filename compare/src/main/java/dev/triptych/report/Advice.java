@@ -3,6 +3,7 @@ package dev.triptych.report;
 import dev.triptych.report.Contest.Entry;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -31,7 +32,7 @@ public record Advice(List<String> first, double seconds, String reason, List<Str
     if (contest == null || fastest == null) {
       return new Advice(List.of(), Double.POSITIVE_INFINITY, verdict.headline(), List.of());
     }
-    double bytes = contest.level().bytes(fastest.typical());
+    double bytes = Objects.requireNonNull(fastest.bytes());
     String reason =
         "In the simulation, %s %s in %s and sent %s MB. %s"
             .formatted(

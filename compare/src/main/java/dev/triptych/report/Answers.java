@@ -2,13 +2,10 @@ package dev.triptych.report;
 
 import dev.triptych.core.training.Phase;
 import dev.triptych.report.Contest.Entry;
-import dev.triptych.report.RunsFile.Point;
-import dev.triptych.report.RunsFile.Run;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -151,19 +148,6 @@ record Answers(Race race) {
     if ((told == null || !told.slow().equals(model)) && !contest.first().contains(model.label())) {
       sentences.add(new Cause(contest, model).text());
     }
-    double own = bytesPerPass(model.typical());
-    double theirs = bytesPerPass(other.typical());
-    if (own > 0 && theirs > 0) {
-      sentences.add(
-          String.format(
-              Locale.ROOT,
-              "Model parallelism exchanges scores for rows instead of gradients for features: with %,d rows and %,d features, it sent %s per pass, and %s sent %s.",
-              contest.file().data().rows(),
-              contest.file().data().features(),
-              Words.bytes(own),
-              other.label(),
-              Words.bytes(theirs)));
-    }
     boolean hasLost = other.orNever() < model.orNever();
     if (hasLost && other.usesLbfgs() && model.passesRun() > MORE_PASSES * other.passesRun()) {
       sentences.add(
@@ -171,15 +155,8 @@ record Answers(Race race) {
               ? "It also lacks the warm start, which needs whole rows."
               : "Its L-BFGS also lacks the warm start and Hessian estimate, which need whole rows.");
     }
-    if (hasLost && own > theirs && theirs > 0) {
+    if (hasLost && model.bytesPerPass() > other.bytesPerPass() && other.bytesPerPass() > 0) {
       sentences.add("It suits wide data, not tall data.");
     }
-  }
-
-  private static double bytesPerPass(Run run) {
-    Point last = run.trace().isEmpty() ? null : run.trace().get(run.trace().size() - 1);
-    return last == null || last.bytes() == null || last.epochs() == 0
-        ? 0
-        : (double) last.bytes() / last.epochs();
   }
 }

@@ -54,7 +54,10 @@ record Cause(Level level, Entry fast, Entry slow, double sharedRatio) {
    * Returns the factor that explains most of the difference, or null if the runs do not show it.
    */
   @Nullable Factor factor() {
-    if (fast.passesRun() <= 0 || slow.passesRun() <= 0 || slow.typical().diverged()) {
+    if (fast.passesRun() <= 0
+        || slow.passesRun() <= 0
+        || slow.typical().diverged()
+        || slow.disagrees()) {
       return null;
     } else if (slow.secondsRun() <= fast.secondsRun()) {
       return null; // It was stopped before it had taken longer.
@@ -105,6 +108,9 @@ record Cause(Level level, Entry fast, Entry slow, double sharedRatio) {
   String text() {
     if (slow.hasDiverged()) {
       return "%s %s.".formatted(slow.label(), slow.result());
+    } else if (slow.disagrees()) {
+      return "%s got there only with the mean of its nodes, which did not agree."
+          .formatted(slow.label());
     } else if (isOverfitting()) {
       return "%s did not get there because it overfit: its objective fell to %s, below %s's %s, but its best held-out loss was %s."
           .formatted(

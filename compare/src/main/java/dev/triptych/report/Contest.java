@@ -2,6 +2,7 @@ package dev.triptych.report;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.report.RunsFile.Point;
@@ -47,6 +48,8 @@ public record Contest(
    * @param contends false for a baseline such as MLlib's estimator, which is not ranked
    * @param seconds until the level; absent if it was not reached
    * @param passes over the data until then
+   * @param updates until then, as well as the payload in {@code bytes}
+   * @param disagrees whether only the mean of gossip's nodes reached the level
    * @param phase in which that run reached the level, or ended; absent if the runs have no phases
    * @param ratio median of its times over the fastest mode's, seed by seed
    * @param settled whether its rank needs no more runs
@@ -63,6 +66,9 @@ public record Contest(
       boolean contends,
       @Nullable Double seconds,
       @Nullable Double passes,
+      @Nullable Double updates,
+      @Nullable Double bytes,
+      boolean disagrees,
       @Nullable String phase,
       @Nullable Double ratio,
       boolean settled,
@@ -75,6 +81,8 @@ public record Contest(
     public String result() {
       if (seconds != null) {
         return Words.seconds(seconds);
+      } else if (disagrees) {
+        return "nodes disagree";
       }
       return typical.diverged()
           ? "diverged at update " + typical.divergedAtUpdate()
@@ -108,6 +116,22 @@ public record Contest(
     /** Returns text such as {@code 3.5}, or {@code over 200} if it missed the level. */
     String passesInWords() {
       return (seconds == null ? "over " : "") + Words.significant(passesRun(), 2);
+    }
+
+    /** Returns the same for its updates. */
+    String updatesInWords() {
+      return updates == null
+          ? Choice.text("over %,d", Objects.requireNonNullElse(typical.updates(), 0L))
+          : Choice.text("%,.0f", updates);
+    }
+
+    /** Returns the payload of the whole run over its passes, or 0. */
+    double bytesPerPass() {
+      Point last =
+          typical.trace().isEmpty() ? null : typical.trace().get(typical.trace().size() - 1);
+      return last == null || last.bytes() == null || last.epochs() == 0
+          ? 0
+          : (double) last.bytes() / last.epochs();
     }
 
     boolean usesLbfgs() {
@@ -147,6 +171,9 @@ public record Contest(
               contends,
               reached ? (Double) median : null,
               reached ? (Double) level.reachedAt(typical, Point::epochs) : null,
+              reached ? (Double) level.reachedAt(typical, Point::updates) : null,
+              reached ? (Double) level.bytes(typical) : null,
+              level.isMissedByNodes(typical),
               level.phaseOf(typical),
               reached && Double.isFinite(pairs.median()) ? (Double) pairs.median() : null,
               !hasWinner
@@ -194,6 +221,7 @@ public record Contest(
             entry ->
                 entry.seconds == null
                     && entry.secondsRun() < Pairing.CLEAR_RATIO * fastest.orNever())
+        .filter(entry -> !entry.typical.cannotAgree())
         .filter(entry -> entry.typical.stopReason().equals(StopReason.OUT_OF_TIME.optionName()))
         .toList();
   }

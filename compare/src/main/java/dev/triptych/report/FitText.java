@@ -39,13 +39,17 @@ record FitText(RunsFile file, WholeFits ranking) {
     if (next == null) {
       return start + ".";
     }
-    return WholeFits.beats(advised, next)
-        ? "%s, versus %s for %s."
-            .formatted(
-                start,
-                Words.seconds(next.seconds()),
-                (typical(next).round() == 0 ? "the warm-up of " : "") + next.label())
-        : start + ", and no fit of that quality was clearly faster.";
+    if (!WholeFits.beats(advised, next)) {
+      return start + ", and no fit of that quality was clearly faster.";
+    } else if (advised.isCold() == next.isCold()) {
+      return "%s, versus %s for %s.".formatted(start, Words.seconds(next.seconds()), next.label());
+    }
+    return "%s, and its warm-up %s, versus %s for the warm-up of %s."
+        .formatted(start, warmUp(advised), warmUp(next), next.label());
+  }
+
+  private static String warmUp(Candidate candidate) {
+    return Words.seconds(Objects.requireNonNull(candidate.inRound(0)).seconds());
   }
 
   /** Returns the given candidate if it lost, or else the fastest rival. */
@@ -63,7 +67,7 @@ record FitText(RunsFile file, WholeFits ranking) {
       return candidate.label()
           + " took "
           + Words.seconds(candidate.seconds())
-          + (typical(candidate).round() == 0 ? " in its warm-up" : "");
+          + (candidate.isCold() ? " in its warm-up" : "");
     }
     return candidate.label()
         + (candidate.timings().isEmpty()
@@ -89,6 +93,7 @@ record FitText(RunsFile file, WholeFits ranking) {
     Candidate next = runnerUp();
     if (next != null
         && WholeFits.beats(advised, next)
+        && next.isCold() == advised.isCold()
         && typical(next).share() == typical(advised).share()) {
       Map<String, Double> own = typical(advised).stages();
       typical(next).stages().entrySet().stream()
@@ -112,6 +117,7 @@ record FitText(RunsFile file, WholeFits ranking) {
       FitQuality quality = other.quality();
       if (best != null
           && quality != null
+          && other.isCold() == advised.isCold()
           && other.seconds() < advised.seconds()
           && (ranking.isWorse(other) || !WholeFits.mayReplace(other, advised))) {
         sentences.add(
@@ -142,8 +148,7 @@ record FitText(RunsFile file, WholeFits ranking) {
                           advised.label(),
                           Words.seconds(advised.seconds() / typical(advised).share() / share))));
     }
-    List<Candidate> cold =
-        ranking.finished().stream().filter(each -> typical(each).round() == 0).toList();
+    List<Candidate> cold = ranking.finished().stream().filter(Candidate::isCold).toList();
     if (!cold.isEmpty()) {
       notes.add(
           "The times and models of %s are those of a warm-up on %s of the rows, which includes JIT compilation."

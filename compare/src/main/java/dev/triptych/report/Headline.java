@@ -40,7 +40,7 @@ final class Headline {
         Collections.min(
             contest.contenders(), Comparator.comparingDouble(entry -> finalExcess(level, entry)));
     double least = finalExcess(level, closest);
-    if (!Double.isFinite(least)) {
+    if (!Double.isFinite(least) || closest.disagrees()) {
       return "No mode %s.".formatted(level.words());
     }
     double value =

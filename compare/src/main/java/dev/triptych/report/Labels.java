@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The names that runs have in reports. */
@@ -72,6 +74,9 @@ final class Labels {
     if (source != null && tellsApart(ofMode, other -> other.source())) {
       return source;
     }
+    if (tellsApart(ofMode, other -> choices(other, ofMode))) {
+      return choices(run, ofMode);
+    }
     for (Map.Entry<String, String> setting : run.settings().entrySet()) {
       String key = setting.getKey();
       if (!Series.OUTCOMES.contains(key)
@@ -84,6 +89,20 @@ final class Labels {
     return tellsApart(ofMode, Run::seed)
         ? "seed " + run.seed()
         : "#" + (1 + IntStream.range(0, ofMode.size()).filter(i -> ofMode.get(i) == run).sum());
+  }
+
+  /**
+   * Returns the algorithm, graph and delay rule of a run, as far as the others have different ones.
+   */
+  private static String choices(Run run, List<Run> ofMode) {
+    return Stream.<Function<Run, String>>of(
+            Run::algorithm,
+            each -> each.settings().getOrDefault("topology", ""),
+            each -> each.settings().getOrDefault("delay-rule", "none"))
+        .filter(choice -> ofMode.stream().map(choice).distinct().count() > 1)
+        .map(choice -> choice.apply(run))
+        .filter(value -> !value.equals("none"))
+        .collect(Collectors.joining(" "));
   }
 
   private static boolean tellsApart(List<Run> runs, Function<Run, @Nullable Object> property) {

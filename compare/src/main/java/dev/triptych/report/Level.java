@@ -2,9 +2,12 @@ package dev.triptych.report;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
+import dev.triptych.core.training.Phase;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToDoubleFunction;
@@ -44,6 +47,9 @@ public record Level(double share, double value, String words, Quantity quantity)
   /** The last one that a run is asked to reach. */
   public static final double FINEST = 0.001;
 
+  /** Of the progress of gossip's mean, the share that its worst node may lack. */
+  private static final double MAX_LAG = 0.1;
+
   private static final double[] SHARES = {0.1, HEADLINE, FINEST};
 
   /**
@@ -54,6 +60,11 @@ public record Level(double share, double value, String words, Quantity quantity)
    * @param isKnown whether it is F*
    */
   public record Way(double start, double end, boolean isKnown) {
+    /** Returns the share of the way that is left at a point. */
+    double left(Point point) {
+      return (point.objective() - end) / (start - end);
+    }
+
     /** Null if no run improved. */
     static @Nullable Way of(RunsFile.Problem problem, List<Run> runs) {
       double start = Double.NEGATIVE_INFINITY;
@@ -141,7 +152,7 @@ public record Level(double share, double value, String words, Quantity quantity)
    * trace points, but never from the start, where a curve is far from straight.
    */
   double reachedAt(Run run, ToDoubleFunction<Point> axis) {
-    int i = firstReaching(run.trace());
+    int i = firstReaching(run);
     if (i == run.trace().size()) {
       return Double.POSITIVE_INFINITY;
     }
@@ -180,7 +191,41 @@ public record Level(double share, double value, String words, Quantity quantity)
 
   /** Returns the trace up to the point that reaches the level, or all of it. */
   List<Point> traceOf(Run run) {
-    return run.trace().subList(0, Math.min(firstReaching(run.trace()) + 1, run.trace().size()));
+    return run.trace().subList(0, Math.min(firstReaching(run) + 1, run.trace().size()));
+  }
+
+  /** Returns true if the mean of a run's nodes reached the level, but they did not agree. */
+  boolean isMissedByNodes(Run run) {
+    return !run.diverged()
+        && firstReaching(run) == run.trace().size()
+        && run.trace().stream().anyMatch(point -> excess(point) <= 0 && !nodesAgree(run, point));
+  }
+
+  /**
+   * Returns false if gossip's graph allows no consensus, or its worst node is far behind the mean.
+   * Few points have the nodes' objectives, so the lag is that of the nearest one, scaled by the
+   * square of the consensus distance.
+   */
+  private static boolean nodesAgree(Run run, Point point) {
+    double distance = Objects.requireNonNullElse(point.consensusDistance(), 0.0);
+    if (distance == 0
+        || !(point.phase() == null || point.phase().equals(Phase.MAIN.optionName()))) {
+      return true;
+    }
+    double lag =
+        run.trace().stream()
+            .filter(
+                each ->
+                    !each.nodeObjectives().isEmpty()
+                        && Objects.requireNonNullElse(each.consensusDistance(), 0.0) > 0)
+            .min(Comparator.comparingDouble(each -> Math.abs(each.epochs() - point.epochs())))
+            .map(
+                near ->
+                    (Collections.max(near.nodeObjectives()) - near.objective())
+                        * Math.pow(distance / Objects.requireNonNull(near.consensusDistance()), 2))
+            .orElse(0.0);
+    return !run.cannotAgree()
+        && lag <= MAX_LAG * Math.abs(run.trace().get(0).objective() - point.objective());
   }
 
   /** Returns the phase in which a run reached the level, or else ended; null without phases. */
@@ -193,11 +238,12 @@ public record Level(double share, double value, String words, Quantity quantity)
    * Returns the position of the first point that counts, or the length of the trace. An objective
    * counts only if the next one is there too, whereas a fit keeps its best held-out weights.
    */
-  private int firstReaching(List<Point> trace) {
+  private int firstReaching(Run run) {
+    List<Point> trace = run.trace();
     for (int i = 0; i < trace.size(); i++) {
       boolean stays =
           quantity != Quantity.OBJECTIVE || i + 1 == trace.size() || excess(trace.get(i + 1)) <= 0;
-      if (excess(trace.get(i)) <= 0 && stays) {
+      if (excess(trace.get(i)) <= 0 && stays && nodesAgree(run, trace.get(i))) {
         return i;
       }
     }

@@ -133,7 +133,10 @@ final class Notes {
           .ifPresent(
               level -> add("The modes were not compared at %s.", Words.percent(level.share())));
       for (Entry entry : main.contenders()) {
-        if (entry.seconds() == null && entry.spent().total() > 0 && main.leastRatio(entry) < 1) {
+        if (entry.seconds() == null
+            && !entry.disagrees()
+            && entry.spent().total() > 0
+            && main.leastRatio(entry) < 1) {
           add(
               "%s was stopped before the winner's time, so it could still be faster.",
               entry.label());

@@ -5,6 +5,7 @@ import dev.triptych.report.Cause.Factor;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.ResultTable.Cell;
 import dev.triptych.report.RunsFile.Point;
+import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.RunsFile.Run;
 import java.util.HashMap;
 import java.util.List;
@@ -42,6 +43,11 @@ final class RaceTables {
           table
               .put("Time", new Cell(entry.result(), entry.spread(), isBest))
               .put("Passes", hasPasses ? entry.passesInWords() : null)
+              .put(
+                  "Updates",
+                  hasPasses && contest.question() != Question.BEST_EFFORT
+                      ? entry.updatesInWords()
+                      : null)
               .put("Per pass", hasPasses ? Words.seconds(Factor.PASSES.perPass(entry)) : null)
               .put("Between executors", traffic(base.level(), entry.typical(), LinkBytes.TOTAL))
               .put("Busiest link", traffic(base.level(), entry.typical(), LinkBytes.BUSIEST));

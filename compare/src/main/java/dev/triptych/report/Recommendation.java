@@ -7,7 +7,6 @@ import dev.triptych.report.RunsFile.Run;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -72,12 +71,14 @@ public record Recommendation(
           .row("", series, label)
           .put("Solver", method)
           .put("Layout", candidate.layout().isEmpty() ? null : candidate.layout())
-          .put("Whole fit", new ResultTable.Cell(time, spread, first.contains(label)))
-          .put("Preparing", share(typical, Stage.LOADING, Stage.TUNING))
-          .put("Training", share(typical, Stage.TRAINING))
-          .put("Refinement", share(typical, Stage.REFINEMENT))
-          .put("Checks", share(typical, Stage.EVALUATION, Stage.FINISHING))
-          .put("Sent", bytes == null ? null : Words.bytes(bytes));
+          .put("Whole fit", new ResultTable.Cell(time, spread, first.contains(label)));
+      for (Stage stage : Stage.values()) {
+        double share = typical.stages().getOrDefault(stage.optionName(), 0.0) / typical.seconds();
+        table.put(
+            Words.capitalized(stage.optionName()),
+            share == 0 ? null : Math.round(100 * share) + "%");
+      }
+      table.put("Sent", bytes == null ? null : Words.bytes(bytes));
       FitQuality quality = candidate.quality();
       if (quality != null) {
         table.put("Held-out " + quality.metric(), Words.significant(quality.value(), 4));
@@ -90,13 +91,5 @@ public record Recommendation(
         entries,
         table.build("Whole fits on cached input, from the call to the model"),
         RaceTables.results(race, race.explained));
-  }
-
-  private static @Nullable String share(Timing fit, Stage... stages) {
-    double seconds =
-        Arrays.stream(stages)
-            .mapToDouble(each -> fit.stages().getOrDefault(each.optionName(), 0.0))
-            .sum();
-    return seconds == 0 ? null : Math.round(100 * seconds / fit.seconds()) + "%";
   }
 }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.commons.lang3.math.NumberUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -278,6 +279,18 @@ public record RunsFile(
 
     Slowdown slowed() {
       return slowdown == null ? Slowdown.NONE : slowdown;
+    }
+
+    /** Returns that of gossip's graph, or NaN. */
+    double spectralGap() {
+      return graph != null
+          ? graph.spectralGap
+          : NumberUtils.toDouble(settings.get("spectral-gap"), Double.NaN);
+    }
+
+    /** Returns true if gossip's graph allows no consensus; a smaller gap is a rounding error. */
+    boolean cannotAgree() {
+      return spectralGap() < 1e-12;
     }
 
     boolean isModelParallel() {

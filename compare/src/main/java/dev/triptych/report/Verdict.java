@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * report all show it.
  *
  * @param headline the recommendation, in one sentence
+ * @param finding what the runs show about the architectures; it continues the headline
  * @param reason the largest difference between the fastest mode and a slower one; may be empty
  * @param precision other winners at other levels or by the other criterion; may be empty
  * @param way from the start to the optimum, or null if no run improved
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Verdict(
     String headline,
+    @Nullable Finding finding,
     String reason,
     String precision,
     Level.@Nullable Way way,
@@ -74,6 +76,7 @@ public record Verdict(
     }
     return new Verdict(
         text != null ? text.headline() : Headline.of(race),
+        fits == null ? Finding.of(race) : null,
         reason,
         fits != null || main == null ? "" : Precision.of(race, main),
         race.way,
@@ -120,7 +123,7 @@ public record Verdict(
           .lines()
           .toList();
     }
-    String advice = headline;
+    String advice = finding == null ? headline : headline + "\n" + finding.text();
     for (int k = 0; k < contests.size(); k++) {
       Contest contest = contests.get(k);
       // The table has the rest.

@@ -74,6 +74,12 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
           : warm.subList(haveOneSeed(warm) ? Math.max(0, warm.size() - 3) : 0, warm.size());
     }
 
+    /** Returns true if its only finished fit is its warm-up. */
+    boolean isCold() {
+      Timing typical = typical();
+      return typical != null && typical.round == 0;
+    }
+
     /** Returns the time of the typical fit, or infinity. */
     public double seconds() {
       Timing typical = typical();
@@ -207,6 +213,9 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
     List<Double> ratios = ratios(rival, advised);
     if (!ratios.isEmpty()) {
       return ratios.size() < MAX_PAIRS && ratio(rival, advised) <= 1 / MIN_RATIO;
+    } else if (rival.run != null && rival.isCold() != advised.isCold()) {
+      // Only their warm-ups can be compared.
+      return !beats(advised, rival);
     }
     // A small part of the rows can get another plan. Cancelled fits give lower bounds.
     return rival.timings().stream()

@@ -246,8 +246,7 @@ function drawLegend() {
   for (const i of everySeries) {
     const button = element("button", { type: "button", "aria-pressed": "true" });
     const pattern = Array.isArray(dash(i)) ? dash(i).join(" ") : "";
-    const mode = SYMBOLS[series[i].mode] ? series[i].mode : "other";
-    button.innerHTML = `<svg aria-hidden="true" style="color:var(--${mode})" fill="currentColor"><path d="M0 6H26" stroke="currentColor" stroke-width="2.25" stroke-dasharray="${pattern}"/>${SHAPES[symbol(i)]}</svg>`;
+    button.innerHTML = `<svg aria-hidden="true" style="color:var(--${hue(i)})" fill="currentColor"><path d="M0 6H26" stroke="currentColor" stroke-width="2.25" stroke-dasharray="${pattern}"/>${SHAPES[symbol(i)]}</svg>`;
     button.append(labels[i] + (series[i].runs.length > 1 ? " × " + series[i].runs.length + " seeds" : ""));
     button.addEventListener("click", () => {
       shown[i] = !shown[i];

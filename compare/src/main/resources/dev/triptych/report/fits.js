@@ -67,7 +67,7 @@ function drawFits() {
   chart("stages", byId("fits"), {
     title: "Where the time goes",
     conditions: "",
-    note: "Refinement is synchronous L-BFGS in every mode.",
+    note: entries.some((entry) => entry.stages.refinement > 0) ? "Refinement is synchronous L-BFGS." : "",
     option: () => stagesOption(entries),
     table: () => ({ columns: ["run", ...Object.keys(FIT_STAGES)], rows: entries.map((entry) => [entry.label, ...Object.keys(FIT_STAGES).map((stage) => entry.stages[stage])]) }),
   });

@@ -41,7 +41,15 @@ function segments(id, choices, chosen, choose) {
   }
 }
 
-const name = (i) => element("span", { class: "name", "data-mode": series[i].mode }, labels[i]);
+/** The name of a series' colour: that of its mode, unless an earlier entry of its contest has that. */
+function hue(i) {
+  const entries = verdict.contests?.find((contest) => contest.entries.some((entry) => entry.series === i))?.entries ?? [];
+  const rivals = entries.filter((entry, k) => entries.slice(0, k).some((other) => series[other.series].mode === series[entry.series].mode));
+  const rank = rivals.findIndex((entry) => entry.series === i);
+  return rank >= 0 ? SPARE_HUES[rank % SPARE_HUES.length] : SYMBOLS[series[i].mode] ? series[i].mode : "other";
+}
+
+const name = (i) => element("span", { class: "name", "data-mode": hue(i) }, labels[i]);
 
 /** Text in which the names of series stand out. */
 function prose(text) {
@@ -55,10 +63,11 @@ function prose(text) {
 const flagged = (text) => text.split(/(--[\w-]+)/).map((part, i) => (i % 2 ? element("span", { class: "flag" }, part) : part));
 
 const SYMBOLS = { sync: "circle", async: "triangle", gossip: "diamond", mllib: "rect" };
+const SPARE_HUES = ["other", "amber", "sky"];
 const DASHES = ["solid", [8, 4], [2, 3], [10, 3, 2, 3]];
 const css = (property) => getComputedStyle(document.documentElement).getPropertyValue("--" + property).trim();
 const symbol = (i) => SYMBOLS[series[i].mode] || "pin";
-const colour = (i) => css(SYMBOLS[series[i].mode] ? series[i].mode : "other");
+const colour = (i) => css(hue(i));
 const nth = series.map((each, i) => series.slice(0, i).filter((other) => other.mode === each.mode).length);
 const dash = (i) => (series[i].mode === "mllib" ? [5, 4] : DASHES[nth[i] % DASHES.length]);
 const theme = () => ({ ink: css("ink"), muted: css("muted"), line: css("line"), grid: css("grid"), card: css("card"), page: css("page") });

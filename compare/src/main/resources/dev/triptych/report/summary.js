@@ -6,6 +6,7 @@ function drawVerdict() {
   document.title = problem.name + " on " + data + " · Triptych";
   byId("facts").textContent = [data, count(file.data.rows) + " rows", count(file.data.features) + " features", problem.name, hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda), verdict.recommendation ? file.environment?.master : verdict.hardware].filter(Boolean).join("  ·  ");
   byId("headline").append(...prose(verdict.headline));
+  byId("finding").append(...prose(verdict.finding?.text ?? ""));
   byId("reason").append(...verdict.answers.filter(Boolean).map((text) => element("p", { class: "reason" }, ...prose(text))));
   byId("precision").append(...prose(verdict.precision));
   byId("precision").hidden = verdict.precision === "";
@@ -22,7 +23,7 @@ function drawTable(id, table) {
   const { caption, columns, rows } = table;
   const questions = [...new Set(rows.map((row) => row.question))];
   const line = (row) => element("tr", {},
-    element("th", { scope: "row" }, element("span", { class: "name", "data-mode": series[row.series].mode }, row.label)),
+    element("th", { scope: "row" }, element("span", { class: "name", "data-mode": hue(row.series) }, row.label)),
     ...row.cells.map((cell, c) => element("td", { "data-label": columns[c], class: cell.best ? "best" : "", title: cell.detail || undefined }, typeset(cell.text))));
   const heading = (question) => element("tr", { class: "question" }, element("th", { scope: "rowgroup", colspan: columns.length + 1 }, question));
   byId(id).append(element("table", {},

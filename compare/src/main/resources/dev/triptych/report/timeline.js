@@ -37,12 +37,14 @@ function waitingShareOf(run) {
 const timed = everySeries.filter((i) => (series[i].run.timeline?.workers || []).length > 0);
 const lastEnd = (run) => Math.max(...run.timeline.workers.flatMap((each) => each.spans.map(([, end]) => end)), 0);
 
-/** The same stretch of time for all modes at first: about eight steps of the slowest worker anywhere. */
-const firstWindow = () => Math.max(...timed.map((i) => {
-  const { run } = series[i];
-  const fewest = Math.min(...(run.workers || []).map((each) => each.batches).filter((n) => n > 0));
-  return Number.isFinite(fewest) ? (8 * run.trainSeconds) / fewest : run.trainSeconds;
-}));
+const STEPS_SHOWN = 4;
+
+/** [from, to] of a few whole steps of the busiest worker, from a stretch of which all spans were kept. */
+function wholeSteps(run, [from, to] = run.timeline.windows?.[0] ?? [0, lastEnd(run)]) {
+  const busiest = run.timeline.workers.reduce((a, b) => (b.totals.computing > a.totals.computing ? b : a));
+  const starts = busiest.spans.filter(([start, , kind]) => kind === "computing" && start >= from && start <= to).map(([start]) => start);
+  return starts.length > 1 ? [starts[0], starts[Math.min(STEPS_SHOWN, starts.length - 1)]] : [from, to];
+}
 
 function timelineOption(i, width, [from, to]) {
   const t = theme();
@@ -64,7 +66,7 @@ function timelineOption(i, width, [from, to]) {
     grid: grids,
     tooltip: { ...tooltipStyle(t), trigger: "item" },
     xAxis: [
-      { ...across, type: "value", gridIndex: 0, min: 0, max: end || 1, name: "training time (s)", axisLabel: { ...across.axisLabel, formatter: (x) => number(x, 5), showMaxLabel: false } },
+      { ...across, type: "value", gridIndex: 0, min: 0, max: end || 1, name: "training time (s)", axisLabel: { ...across.axisLabel, formatter: (x) => number(x, 5), showMinLabel: from === 0, showMaxLabel: false } },
       { ...across, type: "value", gridIndex: 1, min: 0, max: 1, interval: 0.5, name: "share of the whole run", axisLabel: { ...across.axisLabel, formatter: percent } },
     ],
     yAxis: [
@@ -170,7 +172,7 @@ function timelineNote(i) {
 }
 
 function kindKey(i) {
-  return element("p", { class: "kinds" }, ...KINDS.map((kind) => element("span", {}, element("i", { class: kind, "data-mode": SYMBOLS[series[i].mode] ? series[i].mode : "other", "aria-hidden": "true" }), kind)));
+  return element("p", { class: "kinds" }, ...KINDS.map((kind) => element("span", {}, element("i", { class: kind, "data-mode": hue(i), "aria-hidden": "true" }), kind)));
 }
 
 function drawTimeline(key, i, parent, label, range) {
@@ -195,17 +197,18 @@ function drawWaiting() {
   byId("waiting-section").hidden = false;
   byId("waiting-note").textContent = contest.title + ".";
   const pair = pairOf(contest);
-  // Equally long stretches from the middle of each run, where all of its spans were kept.
+  // A few of sync's steps from the middle of its run, and as much time of async.
   const windows = pair.map(({ series: i }) => series[i].run.timeline.windows ?? [[0, lastEnd(series[i].run)]]).map((all) => all[all.length >> 1]);
-  const length = Math.min(firstWindow(), ...windows.map(([from, to]) => to - from));
-  pair.forEach((entry, k) => drawTimeline("waiting", entry.series, byId("waiting"), entry.label, [windows[k][0], windows[k][0] + length]));
+  const steps = pair.map((entry, k) => wholeSteps(series[entry.series].run, windows[k]));
+  const length = Math.min(steps[0][1] - steps[0][0], windows[1][1] - steps[1][0]);
+  pair.forEach((entry, k) => drawTimeline("waiting", entry.series, byId("waiting"), entry.label, [steps[k][0], steps[k][0] + length]));
 }
 
 function drawTimelines() {
   if (timed.length === 0) return;
   byId("timeline-section").hidden = false;
   for (const i of timed) {
-    const { figure, noteLine } = drawTimeline("timeline", i, byId("timeline"), labels[i], [0, firstWindow()]);
+    const { figure, noteLine } = drawTimeline("timeline", i, byId("timeline"), labels[i], wholeSteps(series[i].run));
     figure.classList.add("wide");
     noteLine.setAttribute("data-waiting-share", waitingShareOf(series[i].run));
   }
@@ -215,8 +218,8 @@ function drawTimelines() {
     whole = !whole;
     button.setAttribute("aria-pressed", String(whole));
     for (const i of timed) {
-      const end = lastEnd(series[i].run);
-      charts["timeline" + i].dispatchAction({ type: "dataZoom", dataZoomIndex: 0, startValue: 0, endValue: whole ? end : Math.min(end, firstWindow()) });
+      const [startValue, endValue] = whole ? [0, lastEnd(series[i].run)] : wholeSteps(series[i].run);
+      charts["timeline" + i].dispatchAction({ type: "dataZoom", dataZoomIndex: 0, startValue, endValue });
     }
   });
 }

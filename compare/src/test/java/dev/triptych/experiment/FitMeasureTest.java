@@ -48,7 +48,7 @@ class FitMeasureTest {
   }
 
   private static Variant variant(Candidate candidate) {
-    return new Variant(Mode.SYNC, "", candidate.label(), false, Question.BEST_EFFORT);
+    return new Variant(Mode.SYNC, Map.of(), candidate.label(), false, Question.BEST_EFFORT);
   }
 
   @ParameterizedTest

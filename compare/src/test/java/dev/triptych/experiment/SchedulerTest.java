@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 
 class SchedulerTest {
   private static final Variant FAST =
-      new Variant(Mode.SYNC, "tree", "sync", false, Question.BEST_EFFORT);
+      new Variant(Mode.SYNC, Map.of(), "sync", false, Question.BEST_EFFORT);
   private static final Variant CLOSE =
-      new Variant(Mode.ASYNC, "socket", "async", false, Question.BOTH);
+      new Variant(Mode.ASYNC, Map.of(), "async", false, Question.BOTH);
   private static final Variant SLOW =
-      new Variant(Mode.GOSSIP, "dpsgd", "gossip", false, Question.BEST_EFFORT);
+      new Variant(Mode.GOSSIP, Map.of(), "gossip", false, Question.BEST_EFFORT);
   private static final Variant SHARED = FAST.answering(Question.SAME_OPTIMIZER);
   private static final Map<String, Double> SECONDS =
       Map.of("sync", 1.0, "async", 1.05, "gossip", 10.0, SHARED.label(), 3.0);
@@ -32,7 +32,8 @@ class SchedulerTest {
   private final List<Round> rounds = new ArrayList<>();
 
   private static Variant slowed(Variant variant) {
-    return new Variant(variant.mode(), variant.way(), variant.label(), true, variant.question());
+    return new Variant(
+        variant.mode(), variant.choices(), variant.label(), true, variant.question());
   }
 
   /** Plays a comparison in which the close pair needs nine runs, and returns its duration. */

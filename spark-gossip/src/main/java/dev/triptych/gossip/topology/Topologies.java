@@ -21,6 +21,7 @@ public final class Topologies {
     add("complete", (name, numNodes) -> complete(numNodes));
     add("binary-tree", (name, numNodes) -> binaryTree(numNodes));
     add("directed-ring", (name, numNodes) -> directedRing(numNodes));
+    add("two-islands", (name, numNodes) -> twoIslands(numNodes));
     add("random-regular[:DEGREE[:SEED]]", RandomGraphs::regular);
     add("erdos-renyi[:P[:SEED]]", RandomGraphs::erdosRenyi);
     add("small-world[:DEGREE[:P[:SEED]]]", RandomGraphs::smallWorld);
@@ -185,6 +186,16 @@ public final class Topologies {
   /** Node i's neighbours are its children 2i+1 and 2i+2 and its parent. */
   public static Topology binaryTree(int numNodes) {
     return graph("binary-tree", numNodes, i -> IntStream.of(2 * i + 1, 2 * i + 2, (i - 1) / 2));
+  }
+
+  /** Each half of the nodes is a complete graph, and no edge joins the two. */
+  private static Topology twoIslands(int numNodes) {
+    Topology.checkSize("two-islands", numNodes, (long) numNodes * (numNodes / 2));
+    int half = numNodes / 2;
+    return graph(
+        "two-islands",
+        numNodes,
+        i -> i < half ? IntStream.range(0, half) : IntStream.range(half, numNodes));
   }
 
   /** Node i sends to i+1 mod n only. Undirected up to two nodes. */

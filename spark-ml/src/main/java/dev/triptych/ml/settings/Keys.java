@@ -49,7 +49,7 @@ public final class Keys {
   private static final List<Key<?>> ALL = new ArrayList<>();
 
   public static final String TOPOLOGIES =
-      "ring, path, star, torus[:AxB], hypercube, exponential, one-peer-exponential, base-k[:K] (at most K neighbors per round, K = 1), complete, binary-tree, directed-ring, random-regular[:DEGREE[:SEED]], erdos-renyi[:P[:SEED]], small-world[:DEGREE[:P[:SEED]]], or an edge-list file";
+      "ring, path, star, torus[:AxB], hypercube, exponential, one-peer-exponential, base-k[:K] (at most K neighbors per round, K = 1), complete, binary-tree, directed-ring, two-islands (disconnected), random-regular[:DEGREE[:SEED]], erdos-renyi[:P[:SEED]], small-world[:DEGREE[:P[:SEED]]], or an edge-list file";
 
   private static final Domain<Integer> TRAINERS =
       atLeast(1).where(n -> n <= RunSettings.MAX_WORKERS, "at most " + RunSettings.MAX_WORKERS);
@@ -381,10 +381,12 @@ public final class Keys {
       key(Setting.DELAY_RULE, Domain.of(DelayRule::parse))
           .withDefault(DelayRule.none())
           .in(ASYNC)
+          .as(Role.VARIANTS)
+          .asList()
           .forWorkersExcept(DelayRule.none())
           .withOption(
               "RULE",
-              "Staleness-aware update rule: none, inverse, mishchenko, koloskova[:L], ringmaster:R, dc-asgd[:LAMBDA] or drop:BOUND (default: none).");
+              "Staleness-aware update rule: none, inverse, mishchenko, koloskova[:L], ringmaster:R, dc-asgd[:LAMBDA] or drop:BOUND; compare accepts several (default: none).");
 
   public static final Key<ValueFormat> WIRE =
       key(Setting.WIRE, named(ValueFormat.class))
@@ -449,11 +451,13 @@ public final class Keys {
       key(Setting.TOPOLOGY, TEXT)
           .withDefault("exponential")
           .in(GOSSIP)
+          .as(Role.VARIANTS)
+          .asList()
           .forWorkersExcept(ReplicaPlan.TOPOLOGY)
           .withOption(
               "NAME|FILE",
               TOPOLOGIES
-                  + " (default: one-peer-exponential for replicas, exponential for workers).")
+                  + "; compare accepts several (default: one-peer-exponential for replicas, exponential for workers).")
           .withParam(
               "topology",
               "communication graph for gossip mode, such as ring, torus, exponential, one-peer-exponential or complete; if not set, planned");

@@ -88,10 +88,11 @@ public final class AsyncRunner extends ModeRunner {
 
   @Override
   public void check(int numWorkers) {
-    DelayRule rule = settings.get(Keys.DELAY_RULE);
-    AsyncSettings.check(settings.optimizer(), rule);
-    for (Transport transport : settings.all(Keys.TRANSPORT)) {
-      transport.check(consistency(), rule, settings.optimizer().name());
+    for (DelayRule rule : settings.all(Keys.DELAY_RULE)) {
+      AsyncSettings.check(settings.optimizer(), rule);
+      for (Transport transport : settings.all(Keys.TRANSPORT)) {
+        transport.check(consistency(), rule, settings.optimizer().name());
+      }
     }
   }
 

@@ -66,7 +66,10 @@ public final class GossipRunner extends ModeRunner {
       if (settings.isSet(Keys.OPTIMIZER)) {
         algorithm(one).checkOptimizer(settings.optimizer());
       }
-      graph(one, numWorkers).check(algorithm(one), settings.get(Keys.ALLOW_DISCONNECTED));
+      for (String topology : settings.all(Keys.TOPOLOGY)) {
+        graph(one.with(Keys.TOPOLOGY, topology), numWorkers)
+            .check(algorithm(one), settings.get(Keys.ALLOW_DISCONNECTED));
+      }
     }
   }
 
