@@ -1,8 +1,6 @@
 package dev.triptych.cli;
 
 import dev.triptych.experiment.Arguments;
-import dev.triptych.experiment.Scope;
-import java.lang.reflect.Field;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,17 +18,6 @@ record CommandText(CommandSpec spec, SparkConf conf) {
     return command.getParseResult().hasMatchedOption(flag)
         || (command.getDefaultValueProvider() instanceof ConfigFile file
             && file.values().containsKey(flag));
-  }
-
-  /** Returns the scopes that a command's options declare, by name. */
-  static Map<String, Scope> scopes(CommandSpec command) {
-    Map<String, Scope> scopes = new LinkedHashMap<>();
-    for (OptionSpec option : command.options()) {
-      if (option.userObject() instanceof Field field && field.isAnnotationPresent(Scope.class)) {
-        scopes.put(option.longestName(), field.getAnnotation(Scope.class));
-      }
-    }
-    return scopes;
   }
 
   /** Returns the command that repeats the runs, into another folder. */

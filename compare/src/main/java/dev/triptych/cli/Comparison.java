@@ -29,7 +29,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.collections4.ListUtils;
-import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
@@ -81,8 +80,7 @@ public final class Comparison {
   private final Experiment experiment;
   private final UnaryOperator<String> spelling;
   private final String inputSummary;
-  // By worker.
-  private final List<String> hosts;
+
   private final RunsFile runs;
 
   /** Runs a comparison; {@code spelling} names the options in its messages. */
@@ -99,7 +97,7 @@ public final class Comparison {
           }
         };
     try (LoadedProblem loaded = ConsoleProgress.load(runner, experiment)) {
-      this.hosts = NetworkProbe.hosts(loaded.data().blocks());
+
       this.inputSummary = summary(loaded, spelling);
       this.runs = runner.run(experiment, loaded, sink);
     }
@@ -371,16 +369,6 @@ public final class Comparison {
     return table()
         .selectExpr("run", "posexplode(staleness.histogram) AS (staleness, gradients)")
         .filter("gradients > 0");
-  }
-
-  /**
-   * What messages and gradients take on this cluster, measured with as many workers in some ten
-   * seconds: the text of a file for {@code simulate --costs}.
-   */
-  public String costs() throws IOException {
-    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    require(hosts.size() > 1, "--workers: measuring communication requires at least two workers");
-    return CostsFile.text(Measurement.costs(context, hosts, 10), context.master());
   }
 
   private static Dataset<Row> select(Dataset<Row> table, String columns) {

@@ -17,8 +17,9 @@ import org.apache.spark.sql.SparkSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a {@link Comparison} as typed methods. Each one has the meaning and the default of
- * the {@code compare} option of the same name. Immutable: every method returns a new builder.
+ * The usual options of a {@link Comparison} as typed methods. Each one has the meaning and the
+ * default of the {@code compare} option of the same name. Immutable: every method returns a new
+ * builder.
  *
  * <pre>{@code
  * Comparison done = Comparison.builder().data(table).workers(8).budget(Duration.ofMinutes(2)).run(spark);
@@ -54,29 +55,6 @@ public final class ComparisonBuilder {
     return new ComparisonBuilder(options, table, compared);
   }
 
-  public ComparisonBuilder labelColumn(String name) {
-    return option("label-column", name);
-  }
-
-  /** Holds out this share of the rows as the test set. */
-  public ComparisonBuilder holdout(double share) {
-    return option("holdout", String.valueOf(share));
-  }
-
-  /** Sets the loss or model, such as {@code logistic}, {@code linear} or {@code softmax}. */
-  public ComparisonBuilder problem(String name) {
-    return option("problem", name);
-  }
-
-  /** Sets the regularization strength. */
-  public ComparisonBuilder lambda(double strength) {
-    return option("lambda", String.valueOf(strength));
-  }
-
-  public ComparisonBuilder intercept(boolean fitIntercept) {
-    return option("intercept", String.valueOf(fitIntercept));
-  }
-
   public ComparisonBuilder modes(Mode... modes) {
     return option(
         "modes", Arrays.stream(modes).map(Mode::optionName).collect(Collectors.joining(",")));
@@ -94,26 +72,6 @@ public final class ComparisonBuilder {
   /** Trains for a fixed number of epochs instead of to a level of suboptimality. */
   public ComparisonBuilder epochs(double epochs) {
     return option("epochs", String.valueOf(epochs));
-  }
-
-  /** Ranks the modes by their time to this objective. */
-  public ComparisonBuilder target(double objective) {
-    return option("target", String.valueOf(objective));
-  }
-
-  public ComparisonBuilder seed(long seed) {
-    return option("seed", String.valueOf(seed));
-  }
-
-  /** Runs each mode this many times instead of until the ranking is settled. */
-  public ComparisonBuilder seeds(int count) {
-    return option("seeds", String.valueOf(count));
-  }
-
-  /** Adds a simulated straggler. */
-  public ComparisonBuilder slowWorker(int worker, double factor) {
-    String others = options.containsKey("slow-worker") ? options.get("slow-worker") + "," : "";
-    return option("slow-worker", others + worker + ":" + factor + "x");
   }
 
   /** Sets any option of {@code compare} by its name without dashes; a flag takes {@code true}. */

@@ -2,16 +2,13 @@ package dev.triptych.cli;
 
 import static dev.triptych.core.InvalidInputException.require;
 
-import dev.triptych.experiment.ReaderOptions;
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
 import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
-import dev.triptych.spark.read.SessionSettings;
 import dev.triptych.spark.table.RatingsEncoder;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
@@ -20,32 +17,16 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
-import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Writes each user's best items from a saved matrix factorization. */
 @Command(
     name = "recommend",
     description = "Write each user's best new items from a model of --problem mf.")
-final class RecommendCommand extends Subcommand {
-  private static final Duration MAX_WAIT = Duration.ofMinutes(10);
-
-  @Option(
-      names = "--model",
-      required = true,
-      paramLabel = "DIR",
-      description = "The --out folder of train --problem mf.")
-  String model = "";
-
-  @Option(
-      names = "--mode",
-      paramLabel = "MODE",
-      description = "Which model to use if the folder has several (default: sync).")
-  @Nullable String mode;
+final class RecommendCommand extends ServingCommand {
 
   @Option(
       names = "--top",
@@ -67,31 +48,15 @@ final class RecommendCommand extends Subcommand {
           "Only the users in these files or in table:NAME: a column named as in training, or a plain list.")
   @Nullable String data;
 
-  @Option(
-      names = "--out",
-      required = true,
-      paramLabel = "FILE|DIR",
-      description =
-          "New path or Hadoop URL: one CSV file if it ends in .csv, else a Parquet folder.")
-  String out = "";
-
-  @Mixin final ReaderOptions reader = new ReaderOptions();
-  @Mixin final SparkOptions spark = new SparkOptions();
-
   @Override
-  public Integer call() throws IOException {
-    ReadOptions reading = reader.values();
+  Job prepare(Location folder, ReadOptions reading) throws IOException {
     require(top >= 1, "--top: expected at least 1, got %d", top);
     require(
         data == null || users.isEmpty(), "--users: expected either --users or --data, got both");
-    Location target = PredictionWriter.target(out, spark.settings.conf());
-    SavedInteractions saved =
-        SavedInteractions.find(Location.of("--model", model, spark.settings.conf()));
+
+    SavedInteractions saved = SavedInteractions.find(folder);
     Location weights = saved.weights(mode);
-    try (SparkSession session = spark.open(null);
-        var unused = new SessionSettings(session)) {
-      SharedFolderCheck.run(session.sparkContext(), target.parent(), MAX_WAIT);
-      InputNotes notes = new InputNotes();
+    return (session, target, notes) -> {
       notes.add("Model", weights.toString());
       ALSModel als = ModelFiles.reading(weights, () -> ALSModel.load(weights.url()));
       Dataset<Row> given =
@@ -111,11 +76,10 @@ final class RecommendCommand extends Subcommand {
             InputNotes.count(counts.getLong(1), "user") + ", given the most popular items");
       }
       print(notes);
-      PredictionWriter.write(lists(asked, als, saved), target);
+      write(lists(asked, als, saved), target);
       out().println();
       out().println("Recommendations: " + target);
-    }
-    return ExitStatus.OK;
+    };
   }
 
   private static Dataset<Row> matched(Dataset<Row> given, Dataset<Row> known) {

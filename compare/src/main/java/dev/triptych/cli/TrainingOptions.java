@@ -13,8 +13,6 @@ import dev.triptych.experiment.ComparisonKeys;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.Mode;
 import dev.triptych.experiment.ProblemOptions;
-import dev.triptych.experiment.Scope;
-import dev.triptych.ml.settings.Key;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.settings.Settings;
 import dev.triptych.ml.training.ResumedRun;
@@ -48,7 +46,6 @@ final class TrainingOptions {
 
   @Spec CommandSpec spec;
 
-  @Scope(role = Key.Role.COMPARISON)
   @Option(
       names = {"--modes", "--mode"},
       split = ",",
@@ -61,7 +58,6 @@ final class TrainingOptions {
   @Mixin final CommandSpec declared = KeyOptions.mixin();
   @Mixin final SparkOptions spark = new SparkOptions();
 
-  @Scope(role = Key.Role.FILES)
   @Option(
       names = "--out",
       paramLabel = "DIR",
@@ -70,14 +66,12 @@ final class TrainingOptions {
               + " triptych-out, triptych-out-2, …).")
   @Nullable String out;
 
-  @Scope(role = Key.Role.FILES)
   @Option(
       names = "--no-weights",
       fallbackValue = "true",
       description = "Do not save the trained models.")
   boolean noWeights;
 
-  @Scope(role = Key.Role.FILES)
   @Option(
       names = "--config",
       paramLabel = "FILE",
@@ -178,7 +172,7 @@ final class TrainingOptions {
             settings.with(ComparisonKeys.STRAGGLERS, ComparisonKeys.stragglers(settings)),
             problem,
             simulated,
-            new Arguments(text.command(), text.options(data), CommandText.scopes(spec)),
+            new Arguments(text.command(), text.options(data)),
             estimator);
     experiment =
         experiment.with(experiment.settings().with(ComparisonKeys.LAYOUT, replicas(experiment)));

@@ -12,9 +12,25 @@ import java.util.Map;
  * @param command repeats the experiment
  * @param options the text of each option that was set, on the command line or in a file, by its
  *     name
- * @param scopes of all options that declare one, by name
  */
-public record Arguments(String command, Map<String, String> options, Map<String, Scope> scopes) {
+public record Arguments(String command, Map<String, String> options) {
+
+  /** The options without a {@link Key} that do not describe the training. */
+  private static final Map<String, Key.Role> ROLES =
+      Map.of(
+          "--modes",
+          Key.Role.VARIANTS,
+          "--out",
+          Key.Role.FILES,
+          "--no-weights",
+          Key.Role.FILES,
+          "--config",
+          Key.Role.FILES);
+
+  /** Those that change the training in a way that no estimator can. */
+  private static final List<String> WITHOUT_PARAM =
+      List.of("--class-weights", "--exposure-column", "--partition", "--scale");
+
   public Arguments {
     options = Collections.unmodifiableMap(new LinkedHashMap<>(options));
   }
@@ -37,14 +53,14 @@ public record Arguments(String command, Map<String, String> options, Map<String,
 
   private Key.Role role(String option) {
     Key<?> key = ComparisonKeys.byFlag(option);
-    Scope scope = scopes.get(option);
-    return key != null ? key.role() : scope != null ? scope.role() : Key.Role.TRAINING;
+
+    return key != null ? key.role() : ROLES.getOrDefault(option, Key.Role.TRAINING);
   }
 
   /** Returns true if an option changes the training in a way that no estimator can. */
   boolean lacksParam(String option) {
     Key<?> key = ComparisonKeys.byFlag(option);
-    Scope scope = scopes.get(option);
-    return key != null ? key.param() == null : scope != null && scope.commandLineOnly();
+
+    return key != null ? key.param() == null : WITHOUT_PARAM.contains(option);
   }
 }

@@ -279,7 +279,8 @@ public final class ComparedEstimator {
             null,
             Map.of("estimator", call(Map.of(), Set.of("mode")))),
         null,
-        fitting::close);
+        fitting::close,
+        null);
   }
 
   private String name() {

@@ -268,7 +268,7 @@ public record Experiment(
             .with(BUDGET, limit)
             // The default graph exists for any number of nodes.
             .without(Keys.TOPOLOGY, Keys.MIXING, Keys.ALLOW_DISCONNECTED);
-    Arguments given = new Arguments(arguments.command(), options, arguments.scopes());
+    Arguments given = new Arguments(arguments.command(), options);
     return new Experiment(real, problem, null, given, estimator).withWorkers(workers);
   }
 

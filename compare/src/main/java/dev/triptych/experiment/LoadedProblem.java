@@ -65,17 +65,6 @@ public record LoadedProblem(
       @Nullable FeatureScaling scaling,
       @Nullable Ratings ratings) {}
 
-  public LoadedProblem(
-      TrainingProblem training,
-      Input input,
-      InputNotes notes,
-      RunsFile.Problem problem,
-      RunsFile.Data facts,
-      @Nullable LoadedRatings log,
-      Runnable release) {
-    this(training, input, notes, problem, facts, log, release, null);
-  }
-
   /** Returns a problem that frees more when it is closed. */
   LoadedProblem alsoReleasing(Runnable more) {
     return with(
@@ -196,7 +185,8 @@ public record LoadedProblem(
     TrainingData rows =
         data().gathered(simulated, simulation.mayValidate() || !simulation.simulatesWorkers());
     Input gathered = new Input(rows, input.schema, input.scaling, input.ratings);
-    return new LoadedProblem(training, gathered, notes, problem, facts, null, rows::unpersist);
+    return new LoadedProblem(
+        training, gathered, notes, problem, facts, null, rows::unpersist, null);
   }
 
   /** Returns the objective of the best constant, or null if it is unknown; runs Spark jobs. */

@@ -80,7 +80,6 @@ final class ModelOptions {
               + " ${DEFAULT-VALUE}).")
   double elasticNet;
 
-  @Scope(commandLineOnly = true)
   @Option(
       names = "--class-weights",
       paramLabel = "HOW",

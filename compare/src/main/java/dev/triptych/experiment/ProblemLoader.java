@@ -295,7 +295,8 @@ record ProblemLoader(
         LoadedProblem.facts(
             problem.shownName, input.data(), training.objective().model(), numTestRows, details),
         ratings,
-        release);
+        release,
+        null);
   }
 
   /** Implements {@code --classes}: adds the numbered classes that the training data lacks. */

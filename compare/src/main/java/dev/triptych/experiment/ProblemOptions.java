@@ -52,7 +52,6 @@ public final class ProblemOptions {
 
   @Mixin final ModelOptions model = new ModelOptions();
 
-  @Scope(commandLineOnly = true)
   @Option(
       names = "--scale",
       paramLabel = "HOW",
@@ -84,7 +83,6 @@ public final class ProblemOptions {
   @Mixin final TableOptions table = new TableOptions();
   @Mixin final ReaderOptions reader = new ReaderOptions();
 
-  @Scope(commandLineOnly = true)
   @Option(
       names = "--partition",
       paramLabel = "HOW",

@@ -60,7 +60,6 @@ final class TableOptions {
           "Columns of Unix times, in seconds to nanoseconds, to encode as dates (default: detected).")
   List<String> times = List.of();
 
-  @Scope(commandLineOnly = true)
   @Option(
       names = "--exposure-column",
       paramLabel = "NAME",

@@ -109,8 +109,7 @@ record Cause(Level level, Entry fast, Entry slow, double sharedRatio) {
     if (slow.hasDiverged()) {
       return "%s %s.".formatted(slow.label(), slow.result());
     } else if (slow.disagrees()) {
-      return "%s got there only with the mean of its nodes, which did not agree."
-          .formatted(slow.label());
+      return "%s did not get there, because its nodes did not agree.".formatted(slow.label());
     } else if (isOverfitting()) {
       return "%s did not get there because it overfit: its objective fell to %s, below %s's %s, but its best held-out loss was %s."
           .formatted(

@@ -49,7 +49,7 @@ public record Contest(
    * @param seconds until the level; absent if it was not reached
    * @param passes over the data until then
    * @param updates until then, as well as the payload in {@code bytes}
-   * @param disagrees whether only the mean of gossip's nodes reached the level
+   * @param disagrees whether it missed the level because gossip's nodes did not agree
    * @param phase in which that run reached the level, or ended; absent if the runs have no phases
    * @param ratio median of its times over the fastest mode's, seed by seed
    * @param settled whether its rank needs no more runs

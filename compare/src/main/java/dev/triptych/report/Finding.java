@@ -34,11 +34,11 @@ record Finding(String text, int contest, String chart, List<Point> marks) {
         IntStream.range(0, race.contests.size()).mapToObj(k -> new Reading(race, k)).toList();
     return Stream.of(
             all.stream().map(Reading::disagreement),
+            all.stream().map(Reading::updates),
             all.stream().map(Reading::staleGradient),
             all.stream().map(Reading::graphs),
             all.stream().map(Reading::sharedMemory),
-            all.stream().map(Reading::modelParallelism),
-            all.stream().map(Reading::updates))
+            all.stream().map(Reading::modelParallelism))
         .flatMap(found -> found)
         .filter(Objects::nonNull)
         .findFirst()
@@ -84,15 +84,37 @@ record Finding(String text, int contest, String chart, List<Point> marks) {
         if (from > 0 && way.left(after) >= CLEAR_RISE * from) {
           String text =
               Choice.text(
-                  "A gradient %,d updates old set %s back from %s to %s suboptimality.",
+                  "A gradient %,d updates old set %s back from %s to %s suboptimality%s.",
                   after.maxStaleness(),
                   entry.label(),
                   Words.percent(from),
-                  Words.percent(way.left(after)));
+                  Words.percent(way.left(after)),
+                  remedy(way, entry, after));
           return new Finding(text, position, "updates", List.of(after));
         }
       }
       return null;
+    }
+
+    /** Names a run with another delay rule that was clearly better from there on. */
+    private String remedy(Level.Way way, Entry harmed, Point after) {
+      String rule = harmed.typical().settings().get("delay-rule");
+      for (Entry other :
+          entries(
+              run ->
+                  run.staleness() != null
+                      && !Objects.equals(rule, run.settings().get("delay-rule")))) {
+        double worst =
+            other.typical().trace().stream()
+                .filter(point -> point.updates() >= after.updates())
+                .mapToDouble(way::left)
+                .max()
+                .orElse(1);
+        if (CLEAR_RISE * worst <= way.left(after)) {
+          return "; %s stayed within %s".formatted(other.label(), Words.percent(worst));
+        }
+      }
+      return "";
     }
 
     /** Returns the first point after a jump in the largest staleness, or 0. */

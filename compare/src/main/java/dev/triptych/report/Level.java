@@ -194,11 +194,13 @@ public record Level(double share, double value, String words, Quantity quantity)
     return run.trace().subList(0, Math.min(firstReaching(run) + 1, run.trace().size()));
   }
 
-  /** Returns true if the mean of a run's nodes reached the level, but they did not agree. */
+  /** Returns true if a run missed the level because its nodes did not agree, or never could. */
   boolean isMissedByNodes(Run run) {
     return !run.diverged()
         && firstReaching(run) == run.trace().size()
-        && run.trace().stream().anyMatch(point -> excess(point) <= 0 && !nodesAgree(run, point));
+        && (run.cannotAgree()
+            || run.trace().stream()
+                .anyMatch(point -> excess(point) <= 0 && !nodesAgree(run, point)));
   }
 
   /**

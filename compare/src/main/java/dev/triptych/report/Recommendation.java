@@ -19,15 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param first that label, and those of the candidates that tie with it
  * @param decided false if more fits could change the advice
  * @param entries the candidates that finished a fit
- * @param sameOptimizer the part of the verdict's table that is shown beside the whole fits
  */
 public record Recommendation(
-    String advised,
-    List<String> first,
-    boolean decided,
-    List<Entry> entries,
-    ResultTable table,
-    @Nullable ResultTable sameOptimizer) {
+    String advised, List<String> first, boolean decided, List<Entry> entries, ResultTable table) {
 
   /**
    * The typical fit of one candidate.
@@ -89,7 +83,6 @@ public record Recommendation(
         first,
         fits.open().isEmpty(),
         entries,
-        table.build("Whole fits on cached input, from the call to the model"),
-        RaceTables.results(race, race.explained));
+        table.build("Whole fits on cached input, from the call to the model"));
   }
 }

@@ -86,7 +86,7 @@ public record Verdict(
         race.contests.stream()
             .map(each -> race.explained.contains(each) ? answers.of(each) : reason)
             .toList(),
-        RaceTables.results(race, race.contests),
+        RaceTables.results(race, race.explained),
         race.explained.isEmpty()
             ? null
             : RaceTables.breakdown(main == null ? race.explained.get(0) : main),
@@ -114,11 +114,11 @@ public record Verdict(
     String workers = hardware.isEmpty() ? "" : hardware + ". ";
     String limits = String.join(" ", notes);
     if (recommendation != null) {
-      ResultTable shared = recommendation.sameOptimizer();
+
       return Words.joined(
               "\n\n",
               Words.joined("\n", text(recommendation.table()), headline, reason),
-              shared == null ? "" : text(shared) + "\n" + workers + answers.get(1),
+              table == null ? "" : text(table) + "\n" + workers + answers.get(1),
               limits)
           .lines()
           .toList();

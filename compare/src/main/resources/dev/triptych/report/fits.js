@@ -56,10 +56,10 @@ function fitCurvesOption(entries) {
 // oxlint-disable-next-line no-unused-vars -- start.js calls it
 function drawFits() {
   if (!verdict.recommendation) return;
-  const { entries, table, sameOptimizer } = verdict.recommendation;
+  const { entries, table } = verdict.recommendation;
   byId("fit-section").hidden = false;
   byId("fit-reason").append(...prose(verdict.reason));
-  byId("architecture-section").hidden = !sameOptimizer;
+  byId("architecture-section").hidden = !verdict.table;
   byId("architecture-note").textContent = verdict.hardware;
   byId("architecture-note").after(byId("race-axis").parentElement);
   byId("architecture-section").append(byId("race"), byId("scores"));

@@ -82,7 +82,9 @@ function heldOutRange(entries) {
 function raceYAxis(contest) {
   const axisLabel = { formatter: raceQuantity.words, showMinLabel: false, showMaxLabel: isObjective() };
   const lowest = isObjective() && isRanked() && left(ranking.value) > 0 ? Math.min(0.02, left(ranking.value) / 5) : 3e-4;
-  const marks = alike(contest).map((entry) => raceMark(entry, raceAxis)).filter(Boolean).map(({ value }) => value[1] / 1.5);
+  // A stale gradient's harm shows only beside the values before it.
+  const before = arrivals(contest.entries).flatMap((mark) => contest.entries.flatMap(racePoints).filter((point) => point.updates < 1.3 * mark.updates).map((point) => left(point.objective)));
+  const marks = alike(contest).map((entry) => raceMark(entry, raceAxis)).filter(Boolean).map(({ value }) => value[1]).concat(before).map((y) => y / 1.5);
   return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: 1 } : heldOutRange(alike(contest))) };
 }
 

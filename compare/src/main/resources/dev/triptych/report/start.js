@@ -3,7 +3,7 @@
 drawVerdict();
 drawFits();
 drawRaces();
-drawTable("scores", verdict.recommendation ? verdict.recommendation.sameOptimizer : verdict.table);
+drawTable("scores", verdict.table);
 drawBreakdown();
 drawNextSteps();
 drawPlans();

@@ -54,7 +54,7 @@ class EstimatorComparisonIT {
   }
 
   private static ComparisonBuilder of(Estimator<?> estimator) {
-    return Comparison.builder().data(rows()).estimator(estimator).workers(2).seed(1);
+    return Comparison.builder().data(rows()).estimator(estimator).workers(2).option("seed", "1");
   }
 
   static Stream<Estimator<?>> estimators() {
@@ -201,7 +201,8 @@ class EstimatorComparisonIT {
   void mllibsEstimatorIsABaseline() {
     ALS als = new ALS().setRank(2).setRegParam(0.05).setMaxIter(2).setNumBlocks(1);
 
-    Comparison done = of(als).option("modes", "sync,mllib").seeds(1).run(SparkSessions.local());
+    Comparison done =
+        of(als).option("modes", "sync,mllib").option("seeds", "1").run(SparkSessions.local());
 
     assertThat(done.failures()).isEmpty();
     List<WholeFits.Candidate> fits = done.file().fits().candidates();
@@ -235,7 +236,7 @@ class EstimatorComparisonIT {
             () ->
                 of(new org.apache.spark.ml.classification.NaiveBayes()).run(SparkSessions.local()))
         .hasMessageStartingWith("estimator: expected one of Triptych's");
-    assertThatThrownBy(() -> of(new ALS()).lambda(1).run(SparkSessions.local()))
+    assertThatThrownBy(() -> of(new ALS()).option("lambda", "1").run(SparkSessions.local()))
         .hasMessageStartingWith("--lambda: not supported with an estimator");
     assertThatThrownBy(() -> of(new LinearRegression().setLoss("huber")).run(SparkSessions.local()))
         .hasMessageContainingAll(

@@ -149,11 +149,11 @@ class ExperimentIT {
     Comparison done =
         Comparison.builder()
             .data(table)
-            .labelColumn("bought")
-            .intercept(true)
+            .option("label-column", "bought")
+            .option("intercept", "true")
             .modes(Mode.SYNC)
             .option("aggregation", "all-reduce")
-            .slowWorker(1, 2)
+            .option("slow-worker", "1:2x")
             .run(spark);
 
     Map<Boolean, List<RunsFile.Run>> byDelay =
