@@ -73,7 +73,7 @@ public final class Comparison {
   private static final String RANKING_SCHEMA =
       """
       question STRING, straggler BOOLEAN, mode STRING, optimizer STRING, seconds DOUBLE,
-      passes DOUBLE, fastest BOOLEAN, conditions STRING
+      passes DOUBLE, fastest BOOLEAN, conditions STRING, updates DOUBLE
       """;
 
   private final SparkSession spark;
@@ -271,9 +271,9 @@ public final class Comparison {
    * ({@code best-effort}, {@code same-optimizer} or {@code both}; null if none was asked), whether
    * there was a {@code straggler}, {@code mode} (its label in the report), {@code optimizer}, the
    * median {@code seconds} and {@code passes} until the level (null if it was not reached), whether
-   * it is the {@code fastest} or ties with it, and {@code conditions}, which describes the workers.
-   * No mode is the fastest if the time limit stopped another too early to tell. Where whole fits
-   * were timed, best effort has their seconds and passes.
+   * it is the {@code fastest} or ties with it, {@code conditions}, which describes the workers, and
+   * the {@code updates} until the level. No mode is the fastest if the time limit stopped another
+   * too early to tell. Where whole fits were timed, best effort has their seconds and passes.
    */
   public Dataset<Row> ranking() {
     List<Row> rows = new ArrayList<>();
@@ -290,7 +290,8 @@ public final class Comparison {
                 fit.seconds(),
                 fit.passes(),
                 advice.first().contains(fit.label()),
-                "homogeneous workers"));
+                "homogeneous workers",
+                null));
       }
     }
     for (Contest contest : verdict.contests()) {
@@ -308,7 +309,8 @@ public final class Comparison {
                 entry.seconds(),
                 entry.passes(),
                 contest.winners().contains(entry.label()),
-                contest.workers()));
+                contest.workers(),
+                entry.updates()));
       }
     }
     return spark.createDataFrame(rows, StructType.fromDDL(RANKING_SCHEMA));

@@ -1,222 +1,181 @@
 package dev.triptych.report;
 
 import dev.triptych.core.plan.Choice;
+import dev.triptych.report.Cause.Factor;
 import dev.triptych.report.Contest.Entry;
+import dev.triptych.report.Level.Way;
 import dev.triptych.report.RunsFile.Point;
 import dev.triptych.report.RunsFile.Run;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What one contest shows about the architectures, where its entries differ in a textbook way.
  *
- * @param contest its position in the verdict
  * @param chart that shows it beside the race: {@code updates}, {@code bytes}, {@code epochs} or
  *     {@code consensus}
- * @param marks points at which a very stale gradient had just arrived
+ * @param arrival the point at which a very stale gradient had just arrived, if that is the finding
+ * @param contest its position in the verdict
  */
-record Finding(String text, int contest, String chart, List<Point> marks) {
+record Finding(String chart, String text, @Nullable Point arrival, int contest) {
 
   /** Equally fast workers cause a staleness of about their number; this multiple is unusual. */
   private static final int VERY_STALE = 4;
 
-  /** Noise can raise the suboptimality by a smaller factor, as it can the number of updates. */
-  private static final double CLEAR_RISE = 2;
+  /** Noise can change a suboptimality, or a number of updates, by a smaller factor. */
+  private static final double CLEAR_FACTOR = 2;
 
-  /** Returns the most specific finding, or null. */
-  static @Nullable Finding of(Race race) {
-    List<Reading> all =
-        IntStream.range(0, race.contests.size()).mapToObj(k -> new Reading(race, k)).toList();
-    return Stream.of(
-            all.stream().map(Reading::disagreement),
-            all.stream().map(Reading::updates),
-            all.stream().map(Reading::staleGradient),
-            all.stream().map(Reading::graphs),
-            all.stream().map(Reading::sharedMemory),
-            all.stream().map(Reading::modelParallelism))
-        .flatMap(found -> found)
-        .filter(Objects::nonNull)
-        .findFirst()
-        .orElse(null);
+  private Finding(String chart, String text) {
+    this(chart, text, null, 0);
   }
 
-  /** Looks for each kind of finding in one contest, and returns null where it does not apply. */
-  private record Reading(Race race, int position) {
-
-    private List<Entry> entries(Predicate<Run> test) {
-      return race.contests.get(position).contenders().stream()
-          .filter(entry -> entry.passesRun() > 0 && test.test(entry.typical()))
-          .toList();
-    }
-
-    private Finding found(String chart, String text) {
-      return new Finding(text, position, chart, List.of());
-    }
-
-    @Nullable Finding disagreement() {
-      return entries(Run::cannotAgree).stream()
-          .findFirst()
-          .map(
-              entry ->
-                  found(
-                      "consensus",
-                      "%s does not converge: its graph allows no consensus, and its nodes ended %s from their mean."
-                          .formatted(
-                              entry.label(),
-                              Words.significant(
-                                  Objects.requireNonNullElse(
-                                      entry.typical().consensusDistance(), 0.0),
-                                  2))))
-          .orElse(null);
-    }
-
-    @Nullable Finding staleGradient() {
-      Level.Way way = race.way;
-      for (Entry entry : way == null ? List.<Entry>of() : entries(run -> arrival(run) > 0)) {
-        List<Point> trace = entry.typical().trace();
-        Point after = trace.get(arrival(entry.typical()));
-        double from = way.left(trace.get(arrival(entry.typical()) - 1));
-        if (from > 0 && way.left(after) >= CLEAR_RISE * from) {
-          String text =
-              Choice.text(
-                  "A gradient %,d updates old set %s back from %s to %s suboptimality%s.",
-                  after.maxStaleness(),
-                  entry.label(),
-                  Words.percent(from),
-                  Words.percent(way.left(after)),
-                  remedy(way, entry, after));
-          return new Finding(text, position, "updates", List.of(after));
+  /** Returns the first kind of finding that some contest shows, or null. */
+  static @Nullable Finding of(Race race) {
+    List<Function<Contest, @Nullable Finding>> kinds =
+        List.of(
+            Finding::disagreement,
+            Finding::updates,
+            contest -> race.way == null ? null : staleGradient(contest, race.way),
+            Finding::graphs,
+            Finding::sharedMemory,
+            Finding::modelParallelism);
+    for (Function<Contest, @Nullable Finding> kind : kinds) {
+      for (int k = 0; k < race.contests.size(); k++) {
+        Finding found = kind.apply(race.contests.get(k));
+        if (found != null) {
+          return new Finding(found.chart, found.text, found.arrival, k);
         }
       }
+    }
+    return null;
+  }
+
+  /** Returns the entries whose typical run passes a test, fastest first. */
+  private static List<Entry> entries(Contest contest, Predicate<Run> test) {
+    return contest.contenders().stream()
+        .filter(entry -> entry.passesRun() > 0 && test.test(entry.typical()))
+        .toList();
+  }
+
+  private static @Nullable Entry fastest(Contest contest, Predicate<Run> test) {
+    return entries(contest, test).stream().findFirst().orElse(null);
+  }
+
+  private static @Nullable Finding disagreement(Contest contest) {
+    Entry split = fastest(contest, Run::cannotAgree);
+    String text = "%s does not converge: its graph allows no consensus, so its nodes stay apart.";
+    return split == null ? null : new Finding("consensus", text.formatted(split.label()));
+  }
+
+  private static @Nullable Finding updates(Contest contest) {
+    Entry async = fastest(contest, run -> run.mode().equals("async"));
+    Entry sync = fastest(contest, run -> run.mode().equals("sync"));
+    if (!contest.slowed()
+        || async == null
+        || sync == null
+        || async.updates() == null
+        || sync.updates() == null) {
       return null;
     }
+    double time = async.orNever() / sync.orNever();
+    double updates = async.updates() / sync.updates();
+    String text = "With the straggler, async took %s of sync's time, but %s as many updates.";
+    return async.method().equals(sync.method()) && time < 1 && updates >= CLEAR_FACTOR
+        ? new Finding("updates", text.formatted(Words.percent(time), Words.times(updates)))
+        : null;
+  }
 
-    /** Names a run with another delay rule that was clearly better from there on. */
-    private String remedy(Level.Way way, Entry harmed, Point after) {
-      String rule = harmed.typical().settings().get("delay-rule");
-      for (Entry other :
-          entries(
-              run ->
-                  run.staleness() != null
-                      && !Objects.equals(rule, run.settings().get("delay-rule")))) {
-        double worst =
-            other.typical().trace().stream()
-                .filter(point -> point.updates() >= after.updates())
-                .mapToDouble(way::left)
-                .max()
-                .orElse(1);
-        if (CLEAR_RISE * worst <= way.left(after)) {
-          return "; %s stayed within %s".formatted(other.label(), Words.percent(worst));
+  private static @Nullable Finding staleGradient(Contest contest, Way way) {
+    for (Entry entry : entries(contest, run -> run.staleness() != null)) {
+      List<Point> trace = entry.typical().trace();
+      for (int i = 1; i < trace.size(); i++) {
+        Point after = trace.get(i);
+        int usual = Math.max(staleness(trace.get(i - 1)), entry.typical().workers().size());
+        double from = way.left(trace.get(i - 1));
+        double to = way.left(after);
+        if (staleness(after) > VERY_STALE * usual && from > 0 && to >= CLEAR_FACTOR * from) {
+          String harm =
+              Choice.text(
+                  "A gradient %,d updates old set %s back from %s to %s suboptimality",
+                  staleness(after), entry.label(), Words.percent(from), Words.percent(to));
+          return new Finding("updates", harm + remedy(contest, way, after) + ".", after, 0);
         }
       }
-      return "";
     }
+    return null;
+  }
 
-    /** Returns the first point after a jump in the largest staleness, or 0. */
-    private static int arrival(Run run) {
-      List<Integer> largest =
-          run.trace().stream()
-              .map(point -> Objects.requireNonNullElse(point.maxStaleness(), 0))
-              .toList();
-      return IntStream.range(1, largest.size())
-          .filter(
-              i -> largest.get(i) > VERY_STALE * Math.max(largest.get(i - 1), run.workers().size()))
-          .findFirst()
-          .orElse(0);
+  private static int staleness(Point point) {
+    return Objects.requireNonNullElse(point.maxStaleness(), 0);
+  }
+
+  /** Names a run with a delay rule that was clearly better from that update on. */
+  private static String remedy(Contest contest, Way way, Point arrival) {
+    for (Entry ruled : entries(contest, run -> !run.delayRule().isEmpty())) {
+      double worst =
+          ruled.typical().trace().stream()
+              .filter(point -> point.updates() >= arrival.updates())
+              .mapToDouble(way::left)
+              .max()
+              .orElse(1);
+      if (CLEAR_FACTOR * worst <= way.left(arrival)) {
+        return "; %s stayed within %s".formatted(ruled.label(), Words.percent(worst));
+      }
     }
+    return "";
+  }
 
-    @Nullable Finding graphs() {
-      List<Entry> byGap =
-          entries(run -> run.spectralGap() > 0).stream()
-              .sorted(Comparator.comparingDouble(entry -> -entry.typical().spectralGap()))
-              .toList();
-      boolean isOrdered =
-          byGap.size() > 1
-              && byGap.get(0).seconds() != null
-              && IntStream.range(1, byGap.size())
-                  .allMatch(k -> isSlowerOnWorseGraph(byGap.get(k), byGap.get(k - 1)));
-      List<String> parts =
-          byGap.stream()
-              .map(
-                  entry ->
-                      "%s with a spectral gap of %s"
-                          .formatted(
-                              entry.passesInWords(),
-                              Words.significant(entry.typical().spectralGap(), 2)))
-              .toList();
-      return isOrdered
-          ? found(
-              "consensus",
-              "Better-connected graphs needed fewer passes: %s.".formatted(Words.and(parts)))
-          : null;
-    }
-
-    private static boolean isSlowerOnWorseGraph(Entry worse, Entry better) {
-      return worse.method().equals(better.method())
-          && worse.typical().spectralGap() < better.typical().spectralGap()
-          && better.seconds() != null
-          && worse.passesRun() > better.passesRun();
-    }
-
-    @Nullable Finding sharedMemory() {
-      List<Entry> shared = entries(run -> "memory".equals(run.settings().get("transport")));
-      List<Entry> sent = entries(run -> "socket".equals(run.settings().get("transport")));
-      return shared.isEmpty() || sent.isEmpty()
-          ? null
-          : found(
-              "epochs",
-              "A pass took %s in shared memory, and %s with messages."
-                  .formatted(
-                      Words.seconds(Cause.Factor.PASSES.perPass(shared.get(0))),
-                      Words.seconds(Cause.Factor.PASSES.perPass(sent.get(0)))));
-    }
-
-    @Nullable Finding modelParallelism() {
-      List<Entry> model = entries(Run::isModelParallel);
-      List<Entry> data = entries(run -> run.mode().equals("sync") && !run.isModelParallel());
-      if (model.isEmpty()
-          || data.isEmpty()
-          || model.get(0).bytesPerPass() * data.get(0).bytesPerPass() == 0) {
+  private static @Nullable Finding graphs(Contest contest) {
+    List<Entry> byGap = new ArrayList<>(entries(contest, run -> run.spectralGap() > 0));
+    byGap.sort(Comparator.comparingDouble(entry -> -entry.typical().spectralGap()));
+    List<String> parts = new ArrayList<>();
+    Entry better = null;
+    for (Entry entry : byGap) {
+      double gap = entry.typical().spectralGap();
+      if (better != null
+          && !(better.seconds() != null
+              && better.method().equals(entry.method())
+              && better.typical().spectralGap() > gap
+              && better.passesRun() < entry.passesRun())) {
         return null;
       }
-      return found(
-          "bytes",
-          Choice.text(
-              "With %,d rows and %,d features, model parallelism sent %s per pass, and data parallelism %s.",
-              race.file.data().rows(),
-              race.file.data().features(),
-              Words.bytes(model.get(0).bytesPerPass()),
-              Words.bytes(data.get(0).bytesPerPass())));
+      parts.add(entry.passesInWords() + " with a spectral gap of " + Words.significant(gap, 2));
+      better = entry;
     }
+    String text = "Better-connected graphs needed fewer passes: " + Words.and(parts) + ".";
+    return parts.size() < 2 ? null : new Finding("epochs", text);
+  }
 
-    @Nullable Finding updates() {
-      List<Entry> both = entries(run -> List.of("sync", "async").contains(run.mode()));
-      if (!race.contests.get(position).slowed() || both.size() < 2) {
-        return null;
-      }
-      Entry async = both.get(0);
-      Entry sync = both.get(1);
-      if (!async.typical().mode().equals("async")
-          || !sync.typical().mode().equals("sync")
-          || !async.method().equals(sync.method())
-          || async.updates() == null
-          || sync.updates() == null
-          || async.updates() < CLEAR_RISE * sync.updates()) {
-        return null;
-      }
-      return found(
-          "updates",
-          "With the straggler, %s took %s of the time of %s, but %s as many updates."
-              .formatted(
-                  async.label(),
-                  Words.percent(async.orNever() / sync.orNever()),
-                  sync.label(),
-                  Words.times(async.updates() / sync.updates())));
+  private static @Nullable Finding sharedMemory(Contest contest) {
+    Entry shared = fastest(contest, run -> "memory".equals(run.settings().get("transport")));
+    Entry sent = fastest(contest, run -> "socket".equals(run.settings().get("transport")));
+    if (shared == null || sent == null) {
+      return null;
     }
+    String own = Words.seconds(Factor.PASSES.perPass(shared));
+    String other = Words.seconds(Factor.PASSES.perPass(sent));
+    return new Finding(
+        "epochs", "A pass took %s in shared memory, and %s with messages.".formatted(own, other));
+  }
+
+  private static @Nullable Finding modelParallelism(Contest contest) {
+    Entry model = fastest(contest, Run::isModelParallel);
+    Entry data = fastest(contest, run -> run.mode().equals("sync") && !run.isModelParallel());
+    if (model == null || data == null || model.bytesPerPass() * data.bytesPerPass() == 0) {
+      return null;
+    }
+    String text =
+        Choice.text(
+            "With %,d rows and %,d features, model parallelism sent %s per pass, and data parallelism %s.",
+            contest.file().data().rows(),
+            contest.file().data().features(),
+            Words.bytes(model.bytesPerPass()),
+            Words.bytes(data.bytesPerPass()));
+    return new Finding("bytes", text);
   }
 }

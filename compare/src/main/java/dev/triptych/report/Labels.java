@@ -96,12 +96,10 @@ final class Labels {
    */
   private static String choices(Run run, List<Run> ofMode) {
     return Stream.<Function<Run, String>>of(
-            Run::algorithm,
-            each -> each.settings().getOrDefault("topology", ""),
-            each -> each.settings().getOrDefault("delay-rule", "none"))
+            Run::algorithm, each -> each.settings().getOrDefault("topology", ""), Run::delayRule)
         .filter(choice -> ofMode.stream().map(choice).distinct().count() > 1)
         .map(choice -> choice.apply(run))
-        .filter(value -> !value.equals("none"))
+        .filter(value -> !value.isEmpty())
         .collect(Collectors.joining(" "));
   }
 

@@ -293,6 +293,12 @@ public record RunsFile(
       return spectralGap() < 1e-12;
     }
 
+    /** Returns the rule for stale gradients, or an empty string if they count in full. */
+    String delayRule() {
+      String rule = settings.getOrDefault("delay-rule", "none");
+      return rule.equals("none") ? "" : rule;
+    }
+
     boolean isModelParallel() {
       return "model".equals(settings.get("parallelism"));
     }

@@ -14,7 +14,7 @@ const RACE_AXES = [
 const TRAFFIC = { key: "bytes", title: "Traffic", name: "bytes sent", of: (entry) => entry.bytes, label: bytes };
 
 const RACE_QUANTITIES = [
-  { key: "objective", title: "Objective", name: way?.isKnown ? "relative suboptimality" : "suboptimality relative to the best run", of: left, words: percent },
+  { key: "objective", title: "Objective", name: way?.isKnown ? "relative suboptimality" : "suboptimality relative to the best run", of: left, words: (y) => number(100 * y, 3) + "%" },
   { key: "validationLoss", title: "Held-out loss", name: "held-out loss", of: (y) => y, words: (y) => number(y, 4) },
   { key: "validationMetric", title: "Held-out " + heldOutName, name: "held-out " + heldOutName, of: (y) => y, words: (y) => number(y, 4) },
 ].filter(({ key }) => (key === "objective" ? way !== undefined : validated));
@@ -53,8 +53,8 @@ function raceCurve(entry, across) {
 const alike = (contest) => races.filter((other) => !hasQuestions() || other.workers === contest.workers).flatMap((other) => other.entries);
 const hasQuestions = () => races.some((contest) => contest.question !== races[0].question);
 
-/** The points at which a very stale gradient had just arrived. */
-const arrivals = (entries) => (verdict.finding?.marks ?? []).filter(() => entries.includes(verdict.contests[verdict.finding.contest].entries[0]));
+/** The point at which a very stale gradient had just arrived, if a chart of these entries has one. */
+const arrivals = (entries) => (verdict.finding?.arrival && entries.includes(verdict.contests[verdict.finding.contest].entries[0]) ? [verdict.finding.arrival] : []);
 
 const arrivalLines = (contest, across) => arrivals(contest.entries).map((point) => ({
   xAxis: point[across.key],
@@ -85,7 +85,9 @@ function raceYAxis(contest) {
   // A stale gradient's harm shows only beside the values before it.
   const before = arrivals(contest.entries).flatMap((mark) => contest.entries.flatMap(racePoints).filter((point) => point.updates < 1.3 * mark.updates).map((point) => left(point.objective)));
   const marks = alike(contest).map((entry) => raceMark(entry, raceAxis)).filter(Boolean).map(({ value }) => value[1]).concat(before).map((y) => y / 1.5);
-  return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: 1 } : heldOutRange(alike(contest))) };
+  // The mean of nodes that disagree can be worse than the start.
+  const apart = alike(contest).filter((entry) => entry.disagrees).flatMap(racePoints).map((point) => 10 ** Math.ceil(Math.log10(left(point.objective))));
+  return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: Math.max(1, ...apart) } : heldOutRange(alike(contest))) };
 }
 
 const racePhases = (contest) => extraPhases(contest.entries.map((entry) => runs[entry.run])).filter((phase) => phase !== "best-weights");

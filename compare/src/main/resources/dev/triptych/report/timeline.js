@@ -39,11 +39,14 @@ const lastEnd = (run) => Math.max(...run.timeline.workers.flatMap((each) => each
 
 const STEPS_SHOWN = 4;
 
-/** [from, to] of a few whole steps of the busiest worker, from a stretch of which all spans were kept. */
-function wholeSteps(run, [from, to] = run.timeline.windows?.[0] ?? [0, lastEnd(run)]) {
+/** [from, to] of a few whole steps of the busiest worker, in the longest stretch of which all spans were kept. */
+function wholeSteps(run) {
+  const [from, to] = (run.timeline.windows ?? [[0, lastEnd(run)]]).reduce((a, b) => (b[1] - b[0] > a[1] - a[0] ? b : a));
   const busiest = run.timeline.workers.reduce((a, b) => (b.totals.computing > a.totals.computing ? b : a));
   const starts = busiest.spans.filter(([start, , kind]) => kind === "computing" && start >= from && start <= to).map(([start]) => start);
-  return starts.length > 1 ? [starts[0], starts[Math.min(STEPS_SHOWN, starts.length - 1)]] : [from, to];
+  // The first steps of a run are not typical.
+  const shownStarts = starts.slice(Math.max(0, (starts.length - STEPS_SHOWN - 1) >> 1)).slice(0, STEPS_SHOWN + 1);
+  return shownStarts.length > 1 ? [shownStarts[0], shownStarts.at(-1)] : [from, to];
 }
 
 function timelineOption(i, width, [from, to]) {
@@ -196,12 +199,7 @@ function drawWaiting() {
   if (!contest) return;
   byId("waiting-section").hidden = false;
   byId("waiting-note").textContent = contest.title + ".";
-  const pair = pairOf(contest);
-  // A few of sync's steps from the middle of its run, and as much time of async.
-  const windows = pair.map(({ series: i }) => series[i].run.timeline.windows ?? [[0, lastEnd(series[i].run)]]).map((all) => all[all.length >> 1]);
-  const steps = pair.map((entry, k) => wholeSteps(series[entry.series].run, windows[k]));
-  const length = Math.min(steps[0][1] - steps[0][0], windows[1][1] - steps[1][0]);
-  pair.forEach((entry, k) => drawTimeline("waiting", entry.series, byId("waiting"), entry.label, [steps[k][0], steps[k][0] + length]));
+  for (const { series: i, label } of pairOf(contest)) drawTimeline("waiting", i, byId("waiting"), label, wholeSteps(series[i].run));
 }
 
 function drawTimelines() {

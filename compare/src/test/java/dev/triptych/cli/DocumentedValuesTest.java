@@ -18,15 +18,26 @@ class DocumentedValuesTest {
   /** Further options that a value needs, after an example of its constants. */
   private static final Map<String, String> COMPLETIONS =
       Map.of(
-          "ssp", "ssp --staleness 2",
-          "standalone", "standalone --servers 127.0.0.1:1",
-          "ringmaster:R", "ringmaster:4",
-          "drop:BOUND", "drop:4",
-          "dirichlet:ALPHA", "dirichlet:0.5",
-          "mlp", "mlp --layers 4,3,2",
-          "column-stochastic", "column-stochastic --gossip-algorithm push-sum",
-          "push-sum", "push-sum --topology directed-ring",
-          "class:NAME", "class:" + TwoTowers.class.getName());
+          "ssp",
+          "ssp --staleness 2",
+          "standalone",
+          "standalone --servers 127.0.0.1:1",
+          "ringmaster:R",
+          "ringmaster:4",
+          "drop:BOUND",
+          "drop:4",
+          "dirichlet:ALPHA",
+          "dirichlet:0.5",
+          "mlp",
+          "mlp --layers 4,3,2",
+          "two-islands",
+          "two-islands --allow-disconnected",
+          "column-stochastic",
+          "column-stochastic --gossip-algorithm push-sum",
+          "push-sum",
+          "push-sum --topology directed-ring",
+          "class:NAME",
+          "class:" + TwoTowers.class.getName());
 
   @ParameterizedTest
   @CsvSource({

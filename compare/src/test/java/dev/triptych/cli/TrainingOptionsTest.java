@@ -40,6 +40,24 @@ class TrainingOptionsTest {
         .hasMessageStartingWith(flags.split(" ")[0]);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "train --mode bogus | --mode: unknown",
+        "train --mode=sync,async | --mode: train performs",
+        "train --modes bogus | --modes: unknown",
+        "train --mode gossip --topology ring,star | --topology: train performs",
+        "compare --topology ring,two-islands | gossip cannot reach consensus",
+        "compare --delay-rule none,inverse --checkpoint-dir target/unused | --delay-rule: expected one value"
+      })
+  void aRefusalNamesTheOptionAsTyped(String command, String message) {
+    CommandLineRun run = CommandLineRun.of(command.split(" "));
+
+    assertThat(run.status()).isEqualTo(ExitStatus.BAD_INPUT);
+    assertThat(run.err()).hasLineCount(1).startsWith("triptych: " + message);
+  }
+
   @Test
   void classesAreAnOrdinaryOption() {
     assertThat(check("train", "--classes", "5").problem).hasFieldOrPropertyWithValue("classes", 5);

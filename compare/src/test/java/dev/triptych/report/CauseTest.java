@@ -53,8 +53,8 @@ class CauseTest {
 
     assertThat(verdict.reason())
         .contains(
-            "sync model-parallel took eight times as long as async, mainly because of communication")
-        .endsWith("it sent 1 kB per pass, and sync sent 1 kB.");
+            "sync model-parallel took eight times as long as async, mainly because of communication");
+    assertThat(verdict.finding().text()).endsWith("sent 1 kB per pass, and data parallelism 1 kB.");
     assertThat(verdict.notes())
         .anyMatch(note -> note.contains("partitioned the columns, in 2.5 s"));
   }

@@ -43,6 +43,8 @@ class FitRankingTest {
           9 1         | 2 0.8                 | given | false
           9 1         | 2 0.6                 | rival | true
           9 1         | 2                     | given | false
+          9 1         | 10                    | given | false
+          9 1         | 900                   | given | true
           9 1         | -9                    | given | true
           9 1         | -3                    | given | false
           61          | 22                    | given | false

@@ -140,6 +140,16 @@ final class HandMade {
     return setting(Run.HELD_OUT_METRIC, "AUC");
   }
 
+  /** Sets the consensus distance of one point, and the objectives of its nodes if any. */
+  HandMade nodes(int position, double distance, double... objectives) {
+    ObjectNode point = RunsJson.MAPPER.valueToTree(trace.get(position));
+    point
+        .put("consensusDistance", distance)
+        .set("nodeObjectives", RunsJson.MAPPER.valueToTree(objectives));
+    trace.set(position, RunsJson.MAPPER.convertValue(point, Point.class));
+    return this;
+  }
+
   HandMade setting(String name, String value) {
     Map<String, String> more = new LinkedHashMap<>(settings);
     more.put(name, value);

@@ -77,11 +77,11 @@ class TwoQuestionsTest {
                 .skip(1)
                 .map(line -> line.strip().replaceAll(" {2,}", "|")))
         .containsExactly(
-            "Optimizer|Time|Passes|Per pass|Simulated straggler",
-            "Best effort|sync|local AdaGrad|3 s|1|3 s|–",
-            "async|AdaGrad|8 s|2|4 s|12 s (1.5×)",
-            "Same optimizer|sync|AdaGrad|4 s|2|2 s|12 s (3×)",
-            "async|AdaGrad|8 s|2|4 s|12 s (1.5×)");
+            "Optimizer|Time|Passes|Updates|Per pass|Simulated straggler",
+            "Best effort|sync|local AdaGrad|3 s|1|–|3 s|–",
+            "async|AdaGrad|8 s|2|–|4 s|12 s (1.5×)",
+            "Same optimizer|sync|AdaGrad|4 s|2|20|2 s|12 s (3×)",
+            "async|AdaGrad|8 s|2|20|4 s|12 s (1.5×)");
   }
 
   @Test

@@ -316,7 +316,7 @@ class VerdictTest {
     assertThat(verdict.reason()).startsWith("async did not get there within 9 s");
     assertThat(verdict.table().rows().get(1).cells())
         .extracting(ResultTable.Cell::text)
-        .endsWith("over 1", "9 s");
+        .endsWith("over 1", "over 10", "9 s");
   }
 
   @Test

@@ -162,7 +162,31 @@ final class Findings {
                 assertThat(
                         meanObjective(table, "step size 2, workers: 8")
                             - meanObjective(table, "step size 2, workers: 1"))
-                    .isGreaterThan(0.05)));
+                    .isGreaterThan(0.05)),
+        inTable(
+            "more than twice as many updates as sync",
+            "Updates to 1% suboptimality",
+            table ->
+                assertThat(table.where("mode", "async").first("updates"))
+                    .isGreaterThan(2 * table.where("mode", "sync").first("updates"))),
+        inTable(
+            "more than three times the suboptimality of a run that drops such gradients",
+            "Suboptimality around a stale gradient",
+            table ->
+                assertThat(table.where("run", "async").max("suboptimality"))
+                    .isGreaterThan(3 * table.where("run", "async drop:16").max("suboptimality"))),
+        inTable(
+            "The same epochs then take less time",
+            "Seconds with messages and with shared memory",
+            table ->
+                assertThat(table.where("run", "async hogwild").first("seconds"))
+                    .isLessThan(table.where("run", "async asp").first("seconds"))),
+        inTable(
+            "model parallelism sends less than a tenth of the bytes",
+            "Bytes of data and model parallelism",
+            table ->
+                assertThat(10 * table.where("run", "sync model-parallel").first("bytesSent"))
+                    .isLessThan(table.where("run", "sync").first("bytesSent"))));
   }
 
   private static List<Finding> graph() {
@@ -228,7 +252,22 @@ final class Findings {
                       Table runs = table.where("method", method);
                       assertThat(3 * runs.where("graph", "exponential").first("bytesSent"))
                           .isLessThan(runs.where("graph", "complete").first("bytesSent"));
-                    })));
+                    })),
+        inTable(
+            "more than five times as far from their mean",
+            "Consensus distance of a disconnected graph",
+            table ->
+                assertThat(table.where("run", "gossip two-islands").last("consensusDistance"))
+                    .isGreaterThan(
+                        5 * table.where("run", "gossip exponential").last("consensusDistance"))),
+        inTable(
+            "the run reaches no level",
+            "Passes to 1% suboptimality",
+            table -> {
+              assertThat(table.where("mode", "gossip two-islands").texts("passes"))
+                  .containsExactly("null");
+              assertThat(table.where("mode", "gossip exponential").first("passes")).isPositive();
+            }));
   }
 
   private static List<Finding> mllib() {
