@@ -41,12 +41,15 @@ const STEPS_SHOWN = 4;
 
 /** [from, to] of a few whole steps of the busiest worker, in the longest stretch of which all spans were kept. */
 function wholeSteps(run) {
-  const [from, to] = (run.timeline.windows ?? [[0, lastEnd(run)]]).reduce((a, b) => (b[1] - b[0] > a[1] - a[0] ? b : a));
-  const busiest = run.timeline.workers.reduce((a, b) => (b.totals.computing > a.totals.computing ? b : a));
-  const starts = busiest.spans.filter(([start, , kind]) => kind === "computing" && start >= from && start <= to).map(([start]) => start);
+  const windows = run.timeline.windows ?? [[0, lastEnd(run)]];
   // The first steps of a run are not typical.
-  const shownStarts = starts.slice(Math.max(0, (starts.length - STEPS_SHOWN - 1) >> 1)).slice(0, STEPS_SHOWN + 1);
-  return shownStarts.length > 1 ? [shownStarts[0], shownStarts.at(-1)] : [from, to];
+  const [from, to] = windows.slice(windows.length > 1 ? 1 : 0).reduce((a, b) => (b[1] - b[0] > a[1] - a[0] ? b : a));
+  const busiest = run.timeline.workers.reduce((a, b) => (b.totals.computing > a.totals.computing ? b : a));
+  const computing = busiest.spans.filter(([start, , kind]) => kind === "computing" && start >= from && start <= to);
+  // A step begins with its gradient; applying an update is a much shorter span.
+  const mean = computing.reduce((all, [start, end]) => all + end - start, 0) / computing.length;
+  const starts = computing.filter(([start, end]) => end - start >= mean / 2).map(([start]) => start).slice(-STEPS_SHOWN - 1);
+  return starts.length > 1 ? [starts[0], starts.at(-1)] : [from, to];
 }
 
 function timelineOption(i, width, [from, to]) {
