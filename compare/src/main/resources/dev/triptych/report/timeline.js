@@ -42,8 +42,8 @@ const STEPS_SHOWN = 4;
 /** [from, to] of a few whole steps of the busiest worker, in the longest stretch of which all spans were kept. */
 function wholeSteps(run) {
   const windows = run.timeline.windows ?? [[0, lastEnd(run)]];
-  // The first steps of a run are not typical.
-  const [from, to] = windows.slice(windows.length > 1 ? 1 : 0).reduce((a, b) => (b[1] - b[0] > a[1] - a[0] ? b : a));
+  // The first steps of a run are not typical, and in the last some workers have ended.
+  const [from, to] = (windows.length > 2 ? windows.slice(1, -1) : windows).reduce((a, b) => (b[1] - b[0] > a[1] - a[0] ? b : a));
   const busiest = run.timeline.workers.reduce((a, b) => (b.totals.computing > a.totals.computing ? b : a));
   const computing = busiest.spans.filter(([start, , kind]) => kind === "computing" && start >= from && start <= to);
   // A step begins with its gradient; applying an update is a much shorter span.

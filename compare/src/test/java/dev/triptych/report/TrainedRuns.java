@@ -378,7 +378,8 @@ final class TrainedRuns {
   private double[] fullGradient(double[] weights) {
     double[] gradient = new double[FEATURES];
     BatchSampler everything = new BatchSampler(all.numRows(), 0, SEED, 0);
-    objective.batchGradient(all, everything.rows(), 0, all.numRows(), weights, gradient);
+    int from = everything.seek(0);
+    objective.batchGradient(all, everything.rows(), from, from + all.numRows(), weights, gradient);
     return gradient;
   }
 
