@@ -68,7 +68,8 @@ class SlowExecutorIT {
       spark.removeSparkListener(tasks);
     }
 
-    assertThat(summary.plan()).containsPattern("Slow hosts: +executor " + slow + " .*no replica");
+    assertThat(summary.plan())
+        .containsPattern("Slow hosts: +no replica there .executor " + slow + " on");
     assertThat(executors.subList(executors.size() - 3, executors.size())).doesNotContain(slow);
     assertThat(summary.run().weights()).containsExactly(healthy.weights());
   }
@@ -81,7 +82,8 @@ class SlowExecutorIT {
     RunSummary summary = RunSummary.of(machine.fit(slowlyRead()));
 
     // It trains as fast as the other one, like a host that has recovered, and takes over its rows.
-    assertThat(summary.plan()).containsPattern("Slow hosts: +executor " + slow + " .*fewer rows");
+    assertThat(summary.plan())
+        .containsPattern("Slow hosts: +fewer rows there .executor " + slow + " on");
     assertThat(summary.run().totals().counters().get("stolenSteps")).isPositive();
     assertThat(summary.run().finalObjective())
         .isCloseTo(healthy.finalObjective(), withinPercentage(10));

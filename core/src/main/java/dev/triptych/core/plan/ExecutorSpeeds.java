@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The executors that read their part of the input much more slowly than the median one. All others
@@ -21,8 +22,8 @@ import java.util.stream.IntStream;
 public record ExecutorSpeeds(List<Executor> slow) {
   public static final ExecutorSpeeds EQUAL = new ExecutorSpeeds(List.of());
 
-  /** The topic of the plan's line. */
-  public static final String TOPIC = "Slow hosts";
+  private static final String TOPIC = "Slow hosts";
+  private static final String EQUAL_SHARE = "as many rows there as elsewhere";
 
   private static final double MAX_SPEED = 0.5;
 
@@ -99,17 +100,23 @@ public record ExecutorSpeeds(List<Executor> slow) {
     String use =
         numUsed <= 0
             ? "no replica there"
-            : shares.stream().distinct().count() > 1
-                ? "fewer rows there"
-                : "as many rows there as elsewhere";
-    String names =
+            : shares.stream().distinct().count() > 1 ? "fewer rows there" : EQUAL_SHARE;
+    String evidence =
         slow.stream()
-            .map(e -> text("executor %s on %s", e.id, e.host))
-            .collect(Collectors.joining(", "));
-    String speeds =
-        slow.stream().map(e -> text("%.0f%%", 100 * e.speed)).collect(Collectors.joining(", "));
-    return List.of(
-        new Decision(
-            TOPIC, names + "; " + use, "read the input at " + speeds + " of the usual speed"));
+            .map(
+                e ->
+                    text(
+                        "executor %s on %s read the input at %.0f%% of the usual speed",
+                        e.id, e.host, 100 * e.speed))
+            .collect(Collectors.joining("; "));
+    return List.of(new Decision(TOPIC, use, evidence));
+  }
+
+  /** Returns the line of a plan that spares slow executors their equal share, or null. */
+  public static @Nullable Decision spared(List<Decision> plan) {
+    return plan.stream()
+        .filter(line -> line.topic().equals(TOPIC) && !line.value().equals(EQUAL_SHARE))
+        .findFirst()
+        .orElse(null);
   }
 }
