@@ -1,6 +1,8 @@
 package dev.triptych.report;
 
 import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.plan.ExecutorSpeeds;
+import dev.triptych.core.training.Decision;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;
@@ -8,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Puts a ranking of whole fits into sentences. */
@@ -86,7 +89,10 @@ record FitText(RunsFile file, WholeFits ranking) {
     return "--budget %dm should settle it.".formatted((long) Math.ceil((budget + more) / 60));
   }
 
-  /** Names the stage that cost the runner-up most, and the candidates that lost on quality. */
+  /**
+   * Names a slow host, the stage that cost the runner-up most, and the candidates that lost on
+   * quality.
+   */
   String reason() {
     Candidate advised = ranking.advised();
     List<String> sentences = new ArrayList<>();
@@ -95,6 +101,8 @@ record FitText(RunsFile file, WholeFits ranking) {
         && WholeFits.beats(advised, next)
         && next.isCold() == advised.isCold()
         && typical(next).share() == typical(advised).share()) {
+      slowHost(advised.label(), planOf(advised), next.label(), planOf(next))
+          .ifPresent(sentences::add);
       Map<String, Double> own = typical(advised).stages();
       typical(next).stages().entrySet().stream()
           .max(
@@ -130,6 +138,21 @@ record FitText(RunsFile file, WholeFits ranking) {
       }
     }
     return String.join(" ", sentences);
+  }
+
+  private List<Decision> planOf(Candidate candidate) {
+    return file.runs().get(Objects.requireNonNull(candidate.run())).plan();
+  }
+
+  /** Names a slow host if only the winner's plan has spared it an equal share. */
+  static Optional<String> slowHost(
+      String winner, List<Decision> itsPlan, String loser, List<Decision> otherPlan) {
+    Decision spared = ExecutorSpeeds.spared(itsPlan);
+    return spared == null || ExecutorSpeeds.spared(otherPlan) != null
+        ? Optional.empty()
+        : Optional.of(
+            "%s waited for a slow host, whereas %s had %s: %s."
+                .formatted(loser, winner, spared.value(), spared.reason()));
   }
 
   /** Returns what limits the recommendation. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.training.Decision;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;
@@ -81,6 +82,20 @@ class FitRankingTest {
             null);
 
     assertThat(ranking.advised().label()).isEqualTo(advised);
+  }
+
+  @Test
+  void aSlowHostIsTheReasonOnlyIfTheLoserGaveItAnEqualShare() {
+    String evidence = "executor 1 on h1 read the input at 20% of the usual speed";
+    List<Decision> fewer = List.of(new Decision("Slow hosts", "fewer rows there", evidence));
+    List<Decision> equal =
+        List.of(new Decision("Slow hosts", "as many rows there as elsewhere", evidence));
+
+    assertThat(FitText.slowHost("async", fewer, "sync", equal))
+        .contains(
+            "sync waited for a slow host, whereas async had fewer rows there: " + evidence + ".");
+    assertThat(FitText.slowHost("async", fewer, "sync", fewer)).isEmpty();
+    assertThat(FitText.slowHost("gossip", equal, "sync", List.of())).isEmpty();
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -95,6 +96,11 @@ public record Layout(
   /** Returns the number of replicas that need an executor, which is 0 for workers. */
   public int numReplicas() {
     return replicas == null ? 0 : replicas.count().value();
+  }
+
+  /** Returns each replica's share of the rows, or none for workers. */
+  public List<Integer> replicaShares() {
+    return replicas == null ? List.of() : replicas.shares();
   }
 
   /** Returns each worker's share of the shuffled rows. */

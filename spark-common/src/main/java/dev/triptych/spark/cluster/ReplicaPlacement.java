@@ -1,7 +1,6 @@
 package dev.triptych.spark.cluster;
 
 import dev.triptych.core.plan.ExecutorSpeeds;
-import dev.triptych.core.plan.Replicas;
 import dev.triptych.spark.rdd.Placement;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,7 +14,6 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.api.java.JavaRDD;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The executors of the fit on this thread, which are the fastest. Among equally fast ones,
@@ -36,16 +34,15 @@ public final class ReplicaPlacement implements AutoCloseable {
 
   /**
    * Returns the same RDD, with each replica's share of consecutive partitions on its executor.
-   * Without replicas, the placement is left to Spark.
+   *
+   * @param shares by replica; none to leave the placement to Spark
    */
-  public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, @Nullable Replicas replicas) {
+  public static <T> JavaRDD<T> placed(JavaRDD<T> rdd, List<Integer> shares, ExecutorSpeeds speeds) {
     Map<String, String> locations = TaskSlots.executors(rdd.context());
-    if (replicas == null || locations.isEmpty()) {
+    if (shares.isEmpty() || locations.isEmpty()) {
       return rdd;
     }
-    List<Integer> shares = replicas.shares();
-    List<String> executors =
-        choose(locations.keySet(), shares.size(), replicas.costs().resources().speeds());
+    List<String> executors = choose(locations.keySet(), shares.size(), speeds);
     List<String> byShare = new ArrayList<>();
     for (int replica = 0; replica < shares.size(); replica++) {
       String executor = executors.get(replica % executors.size());

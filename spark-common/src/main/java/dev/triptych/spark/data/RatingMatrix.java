@@ -123,7 +123,7 @@ public final class RatingMatrix implements AutoCloseable {
                                 IteratorUtils.toList(pieces)))
                         .iterator(),
                 true);
-    return ReplicaPlacement.placed(rows, layout.replicas());
+    return ReplicaPlacement.placed(rows, layout.replicaShares(), table.speeds());
   }
 
   /** Joins the same users' training and held-out ratings; see {@link RatingRows#withContext}. */

@@ -103,7 +103,7 @@ record WorkerShuffle(
                 options,
                 transform);
     return new WorkerBlocks(
-        ReplicaPlacement.placed(blocks, layout.replicas()),
+        ReplicaPlacement.placed(blocks, layout.replicaShares(), rows.speeds),
         new BlockLayout(
             interleaves ? BlockLayout.Kind.INTERLEAVED : BlockLayout.Kind.CONSECUTIVE,
             GroupedRdd.consecutive(layout.shares(), blocksPerWorker),
