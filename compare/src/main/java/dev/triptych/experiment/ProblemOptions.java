@@ -32,7 +32,7 @@ public final class ProblemOptions {
           "A catalog name, a path of LIBSVM, CSV, Parquet, ORC or JSON files, table:NAME"
               + " for a Spark table, or generated data such as"
               + " synthetic:clicklog,rows=20000,features=10000 (default: ${DEFAULT-VALUE},"
-              + " with 300000 rows and 20000 features if compare repeats runs of a linear model).")
+              + " with 12000 rows and 1200 features if compare repeats runs of a linear model).")
   String data = "synthetic:clicklog";
 
   @Option(
