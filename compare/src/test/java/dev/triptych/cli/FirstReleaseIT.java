@@ -75,9 +75,10 @@ class FirstReleaseIT {
     assertThat(run.get("finalObjective").asDouble()).isCloseTo(objective, within(tolerance));
   }
 
+  /** The delay keeps one asynchronous worker from taking all 20 remaining steps on its own rows. */
   @ParameterizedTest
   @CsvSource({
-    "async-libsvm, 0.280270612, 0.5020462739679594, 0.05, train.libsvm",
+    "async-libsvm, 0.280270612, 0.5020462739679594, 0.05, train.libsvm --compute-delay 50ms",
     "async-dc-asgd, 0.155229501, 0.6185478629095901, 1e-12, train.libsvm --workers 1 --consistency ssp --staleness 1 --delay-rule dc-asgd --optimizer adam",
     "gossip-softmax, 0.017655873, 0.6767386654182003, 1e-7, train.csv --problem softmax --classes 3 --intercept --scale minmax --workers 2 --batch 32 --gossip-algorithm gradient-tracking --wire float32 --optimizer sgd",
     "gossip-extra, 0.014315288, 0.8792783127781835, 1e-12, train.libsvm --problem hinge --workers 3 --gossip-algorithm extra --class-weights balanced --optimizer sgd"

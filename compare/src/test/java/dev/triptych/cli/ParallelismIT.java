@@ -85,7 +85,8 @@ class ParallelismIT {
     assertThat(tall.out())
         .as(tall.err())
         .contains(
-            "Use sync all-reduce", "with 5,000 rows and 600 features, it sent 250 kB per pass")
+            "Use sync all-reduce",
+            "With 5,000 rows and 600 features, model parallelism sent 250 kB per pass")
         .containsPattern("sync model-parallel (took|did not)[^\\n]* because of communication")
         .contains("lacks the warm start", "It suits wide data, not tall data");
   }
