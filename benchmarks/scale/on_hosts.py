@@ -54,7 +54,7 @@ def main(arguments: list[str], jar: Path) -> int:
     parser.add_argument("--gbps", type=float, default=1, help="of each link, in each direction")
     parser.add_argument("--pin", action="store_true", help="gives each host one core")
     parser.add_argument("--slow-host", type=float, default=1, metavar="K", help="runs one host 1/K of the time")
-    parser.add_argument("--slow-first", action="store_true", help="slows the first replica's host, not the last host")
+    parser.add_argument("--slow-first", action="store_true", help="slows the first host, not the last")
     parser.add_argument("--driver-memory", default="2g")
     options, rest = parser.parse_known_args(arguments)
     held_out.parse(rest)

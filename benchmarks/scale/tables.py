@@ -11,6 +11,7 @@ import solvers
 
 MODES = "sync async gossip"
 HOSTS = "benchmark-scale hosts"
+PINNED = f"{HOSTS} --hosts 2 --slots 1 --pin"
 # The commands of each section of the page.
 SECTIONS = {
     "jobs": [
@@ -67,10 +68,18 @@ SECTIONS = {
         f"{HOSTS} {problem} sync mllib --slots 2 --driver-memory 640m --seeds 51"
         for problem in ("many-plays", "many-ratings --param maxIter=3")
     ],
-    "advice": [
-        f"{HOSTS} ratings --slots 2 --seeds 41 --compare 7m",
-        f"{HOSTS} movielens --slots 2 --seeds 41 --compare 4m --slow-host 5",
-        f"{HOSTS} movielens --slots 2 --seeds 41 --compare 7m --slow-host 5 --slow-first",
+    "advice": [f"{HOSTS} ratings --slots 2 --seeds 41 --compare 7m"],
+    "slow-fits": [
+        *(
+            f"{PINNED} {problem} async --seeds 7 --runs 3{replicas}{slow}"
+            for problem in ("pairs", "digits", "ratings")
+            for replicas in ("", " --param numReplicas=2")
+            for slow in ("", " --slow-host 5 --slow-first", " --slow-host 5")
+        ),
+        *(
+            f"{PINNED} {problem} sync async --seeds 7 --runs 2 --param numReplicas=2 --slow-host 5 --slow-first"
+            for problem in ("many-pairs", "many-digits --param maxIter=3")
+        ),
     ],
     "modes": ["benchmark-advice modes"],
     "simulation": ["benchmark-advice scaling", "benchmark-advice simulation"],
