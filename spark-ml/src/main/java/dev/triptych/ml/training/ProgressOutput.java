@@ -31,6 +31,7 @@ enum ProgressOutput {
     this.erasure = erasure;
   }
 
+  @SuppressWarnings("SystemConsoleNull") // Only JDK 22 to 24, which are not supported, differ.
   static ProgressOutput detect() {
     SparkContext spark = activeContext();
     if (spark != null && !spark.conf().getBoolean(SWITCH, true)) {
