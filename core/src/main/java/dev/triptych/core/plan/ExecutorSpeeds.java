@@ -28,7 +28,7 @@ public record ExecutorSpeeds(List<Executor> slow) {
   private static final double MAX_SPEED = 0.5;
 
   /** Starting a task or a pause of the collector can take this long on any executor. */
-  private static final double NOISE_NANOS = 1e8;
+  private static final double NOISE_NANOS = 2e8;
 
   /** Limits the number of blocks. Work stealing makes up for the rest of a larger difference. */
   private static final int MAX_SHARES = 8;
@@ -64,7 +64,7 @@ public record ExecutorSpeeds(List<Executor> slow) {
     return new ExecutorSpeeds(
         totals.stream()
             .filter(all -> all.rate() < MAX_SPEED * usual)
-            .filter(all -> (double) all.nanos - (double) all.work / usual > 2 * NOISE_NANOS)
+            .filter(all -> (double) all.nanos - (double) all.work / usual > NOISE_NANOS)
             .map(all -> new Executor(all.executor, all.host, all.rate() / usual))
             .toList());
   }
