@@ -13,10 +13,7 @@ import jdk.incubator.vector.VectorSpecies;
  * only where the Vector API is.
  */
 final class FactorVectors {
-  private static final VectorSpecies<Float> S =
-      FloatVector.SPECIES_MAX.length() > FactorTable.BLOCK
-          ? FloatVector.SPECIES_256
-          : FloatVector.SPECIES_MAX;
+  private static final VectorSpecies<Float> S = FloatVectors.S;
 
   static final int LANES = S.length();
 

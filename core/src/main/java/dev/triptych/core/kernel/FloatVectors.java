@@ -10,7 +10,15 @@ import jdk.incubator.vector.VectorSpecies;
 
 /** The vectorized loops of {@link FloatMatrix}; loaded only where the Vector API is. */
 final class FloatVectors {
-  private static final VectorSpecies<Float> S = FloatVector.SPECIES_MAX;
+  /**
+   * The species of every float32 loop. With two in one JVM, the JIT compiler allocates vectors on
+   * the heap, which takes six times as long. Short rows could not fill a wider one.
+   */
+  static final VectorSpecies<Float> S =
+      FloatVector.SPECIES_MAX.length() > FloatVector.SPECIES_256.length()
+          ? FloatVector.SPECIES_256
+          : FloatVector.SPECIES_MAX;
+
   private static final int LANES = S.length();
 
   private FloatVectors() {}

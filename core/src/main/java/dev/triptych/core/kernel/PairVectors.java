@@ -10,11 +10,7 @@ import jdk.incubator.vector.VectorSpecies;
 
 /** The vectorized loops of {@link PairKernel}; loaded only where the Vector API is. */
 final class PairVectors {
-  /** Rows are short, so wider vectors would gain nothing. */
-  private static final VectorSpecies<Float> S =
-      FloatVector.SPECIES_MAX.length() > PairKernel.BLOCK
-          ? FloatVector.SPECIES_256
-          : FloatVector.SPECIES_MAX;
+  private static final VectorSpecies<Float> S = FloatVectors.S;
 
   private static final int LANES = S.length();
 
