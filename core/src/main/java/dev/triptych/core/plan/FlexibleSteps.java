@@ -117,6 +117,11 @@ public class FlexibleSteps {
     return 1;
   }
 
+  /** Returns the rows that take as long as the model's work on all weights in each step. */
+  protected double stepOverheadInRows() {
+    return 0;
+  }
+
   /** Returns the steps that a replica needs in an epoch. */
   protected double localStepsPerEpoch() {
     return STEPS_PER_EPOCH;

@@ -51,6 +51,12 @@ public record ReplicaPlan(
 
   private static final double MIN_BATCH = 4;
 
+  /** A mini-batch's rows take this many times as long as the model's own overhead of a step. */
+  private static final double ROWS_PER_OVERHEAD = 3;
+
+  /** In all epochs, however large that overhead is. */
+  private static final double MIN_COSTLY_STEPS = 80;
+
   /** In each epoch. With fewer averages, the copies of fused steps drift apart. */
   private static final double AVERAGES_PER_CORE = 4;
 
@@ -82,9 +88,15 @@ public record ReplicaPlan(
       gain = saved.gain();
       merge = new Choice<>(saved.merge(), Planner.RESUMED);
     } else {
-      double least = Math.max(rules.localStepsPerEpoch(), StepPlan.MIN_STEPS / epochs);
+      double repaying = ROWS_PER_OVERHEAD * rules.stepOverheadInRows();
+      double least =
+          Math.min(
+              Math.max(rules.localStepsPerEpoch(), StepPlan.MIN_STEPS / epochs),
+              Math.max(rows / repaying, MIN_COSTLY_STEPS / epochs));
       double share = rules.localBatchShare(count);
-      double ample = share * replicas.costs().ampleBatch(cores, work.objective().hasPenalty());
+      double ample =
+          Math.max(
+              repaying, share * replicas.costs().ampleBatch(cores, work.objective().hasPenalty()));
       double steps = Math.max(1, Math.min(Math.max(least, rows / ample), rows / MIN_BATCH));
       Method.Family mode = safeguards.request().stepMethod().family();
       double affordable = replicas.costs().inMode(mode).affordableExchanges(count, cores);

@@ -36,6 +36,9 @@ final class ItemSteps extends FlexibleSteps {
 
   private static final double RATINGS_PER_DENSE_ITEM = 3;
 
+  /** A step's products of these with rank × rank matrices take as long as one rating. */
+  private static final double ITEM_WEIGHTS_PER_RATING = 32;
+
   /** Updates, for each gradient in flight. */
   private static final double WARM_UP = 4;
 
@@ -84,6 +87,17 @@ final class ItemSteps extends FlexibleSteps {
   @Override
   protected double localStepsPerEpoch() {
     return 2 * MIN_STEPS_PER_EPOCH;
+  }
+
+  /**
+   * Conjugate gradients make the users cheap, but rotate all items in each step. The short steps of
+   * high confidences are needed whatever they cost.
+   */
+  @Override
+  protected double stepOverheadInRows() {
+    return model.loss().isSolvedIteratively(model.rank()) && !model.startsAtOne()
+        ? model.numFeatureParameters() / ITEM_WEIGHTS_PER_RATING / model.ratingsPerRow()
+        : 0;
   }
 
   /** Implicit feedback moves all items in every step, so the replicas agree. */
