@@ -80,16 +80,17 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
 
   /**
    * Returns the run that L-BFGS continues. Instead of waiting for a plateau, it hands over when
-   * full passes gain more than mini-batches.
+   * full passes gain more than mini-batches. An incremental batch starts close to that point.
    */
-  MainRun beforeRefinement(Request request, boolean isResumed) {
+  MainRun beforeRefinement(Request request, Objective objective, boolean isResumed) {
     if (plateauTolerance == 0 || request.limits().isToleranceSet()) {
       return this;
     }
+    double enough = objective.prior() == null ? Request.USUAL_LOCAL_PASSES : 1;
     return new MainRun(
-        isResumed || epochs.value() <= Request.USUAL_LOCAL_PASSES
+        isResumed || epochs.value() <= enough
             ? epochs
-            : new Choice<>((double) Request.USUAL_LOCAL_PASSES, "L-BFGS then gains more"),
+            : new Choice<>(enough, "L-BFGS then gains more"),
         0,
         lbfgs);
   }

@@ -93,7 +93,7 @@ public final class Planner {
             ? Messages.aggregation(safeguards, validation, method.isLbfgs(), work, resources)
             : null,
         finish.refinement().value() && validation == null
-            ? main.beforeRefinement(request, savedEpochs != null)
+            ? main.beforeRefinement(request, work.objective(), savedEpochs != null)
             : main,
         finish,
         null);
