@@ -3,6 +3,7 @@ package dev.triptych.core.plan;
 import dev.triptych.core.conditioning.FeatureTransform;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.Steps;
 import java.util.List;
@@ -38,6 +39,29 @@ public record Plan(
   /** Returns true if the weights and the validation stay away from the driver during training. */
   public boolean hasServersOnExecutors() {
     return servers != null && servers.areOnExecutors().value();
+  }
+
+  /**
+   * Returns when a fit is validated. Replicas without a barrier go on meanwhile, unless they must
+   * stop for the objective anyway, or the driver cannot take their weights.
+   */
+  public Budget.Checks checks() {
+    if (validation == null) {
+      return Budget.Checks.NONE;
+    }
+    Method.Family mode = request().method().family();
+    long numCopies = mode.isAdaptiveGossip() ? numTrainers() : 1;
+    boolean isLive =
+        (mode == Method.Family.SERVER || mode.isAdaptiveGossip())
+            && steps.outer().local().sendsChanges()
+            && validation.isOnDriver()
+            && !hasServersOnExecutors()
+            && numCopies * transform().objective().model().numParameters()
+                <= CostModel.MAX_COLLECTED_WEIGHTS
+            && !request().isTimed()
+            && request().limits().target() == null
+            && main.plateauTolerance() == 0;
+    return isLive ? Budget.Checks.LIVE : Budget.Checks.EPOCHS;
   }
 
   /** Returns true if the main run can level off above an optimum that L-BFGS would reach. */

@@ -5,6 +5,7 @@ import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.minimizer.StopRule;
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.EarlyStopping;
 import java.util.ArrayList;
@@ -55,6 +56,7 @@ final class PlanText {
       boolean isOnDriver = validation.isOnDriver() && !plan.hasServersOnExecutors();
       String place =
           method.isSharded() ? "by the workers" : isOnDriver ? "on the driver" : "in Spark jobs";
+      place += plan.checks() == Budget.Checks.LIVE ? " while training goes on" : "";
       add(
           "Validation",
           text("%,d %s rows%s, evaluated %s", validation.numRows(), kind, split, place),

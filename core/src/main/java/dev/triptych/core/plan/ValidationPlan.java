@@ -22,7 +22,7 @@ public record ValidationPlan(
   public static final double AMPLE_MINORITY = 50;
 
   private static final double MIN_MINORITY = 10;
-  private static final int MAX_STRIDE = 16;
+  private static final int MAX_STRIDE = 64;
   private static final int MIN_ESTIMATING_ROWS = 2048;
 
   /** Twice the default's limit, since the held-out rows can be longer than the others. */

@@ -33,6 +33,8 @@ public record Budget(
     NONE,
     /** As rarely as {@link EarlyStopping} allows. */
     EPOCHS,
+    /** As often, but the driver validates while the trainers go on. */
+    LIVE,
     /** At every trace point, for the curves of a comparison. */
     TRACE
   }
@@ -88,7 +90,16 @@ public record Budget(
 
   /** Returns true if a run that was last validated after some epochs needs a new trace point. */
   public boolean isCheckDue(double checkedEpochs, double doneEpochs) {
-    return checks == Checks.EPOCHS && EarlyStopping.isDue(checkedEpochs, doneEpochs);
+    return checksEpochs() && EarlyStopping.isDue(checkedEpochs, doneEpochs);
+  }
+
+  boolean checksEpochs() {
+    return checks == Checks.EPOCHS || checks == Checks.LIVE;
+  }
+
+  /** Returns true if the trainers pause for nothing, not even to look at the clock. */
+  public boolean checksLive() {
+    return checks == Checks.LIVE && maxSeconds == null;
   }
 
   /** Returns true if every trace point is validated. */

@@ -112,7 +112,7 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long nextStop(long done, long total) {
-    if (budget.checks() == Budget.Checks.EPOCHS && budget.tolerance() == 0) {
+    if (budget.checksEpochs() && budget.tolerance() == 0) {
       double perEpoch = total / epochs();
       long check = Math.round(EarlyStopping.checkAfter(done / perEpoch) * perEpoch);
       return Math.min(total, Math.max(done + 1, check));
@@ -146,8 +146,7 @@ public record RunSettings(
    * @param total steps in all epochs
    */
   public long snapshotInterval(long done, long total) {
-    if (budget.checks() == Budget.Checks.EPOCHS
-        || (budget.tolerance() > 0 && snapshots() <= epochs())) {
+    if (budget.checksEpochs() || (budget.tolerance() > 0 && snapshots() <= epochs())) {
       return total; // Every stop adds a trace point.
     }
     if (!budget.mayEndSooner()) {

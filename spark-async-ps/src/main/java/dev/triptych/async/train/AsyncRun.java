@@ -6,7 +6,6 @@ import dev.triptych.async.protocol.Answer.RunPhase;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.stealing.WorkScheduler;
-import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.PlateauRule;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.SpanRecorder;
@@ -175,7 +174,7 @@ abstract class AsyncRun {
     Validator validator = progress.validator();
     DriverClient servers = nearServers();
     StopReason reason =
-        validator != null && servers != null && stopsOnlyToValidate() && validator.isOnDriver()
+        validator != null && servers != null && run.budget().checksLive() && hasUnblockedReplicas()
             ? trainWhileValidating(servers, validator, examplesPerClock, numClocks)
             : trainInSegments(examplesPerClock, numClocks, numUpdates);
     List<Integer> behind = underrepresented(status().get(0));
@@ -184,15 +183,6 @@ abstract class AsyncRun {
       throw new MissedRowsException(behind);
     }
     return outcome(reason);
-  }
-
-  private boolean stopsOnlyToValidate() {
-    Budget budget = run.budget();
-    return hasUnblockedReplicas()
-        && budget.checks() == Budget.Checks.EPOCHS
-        && budget.tolerance() == 0
-        && budget.target() == null
-        && budget.maxSeconds() == null;
   }
 
   private StopReason trainWhileValidating(
@@ -205,8 +195,7 @@ abstract class AsyncRun {
             validator,
             data.numRows(),
             clocksPerEpoch * examplesPerClock,
-            numClocks * examplesPerClock,
-            RunSettings.maxCheckedSnapshots(objective.model().numParameters()));
+            numClocks * examplesPerClock);
     live = checks;
     do {
       trainUntil(checks.budget(), clocksPerEpoch * run.numWorkers());

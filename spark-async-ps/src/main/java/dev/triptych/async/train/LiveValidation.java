@@ -6,11 +6,8 @@ import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardStatus;
 import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Snapshot;
-import dev.triptych.core.training.SnapshotSchedule;
 import dev.triptych.spark.evaluate.Validator;
-import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the servers' snapshots on the driver while the workers go on, so that a run is one
@@ -25,9 +22,7 @@ final class LiveValidation {
   private final long numRows;
   private final long perEpoch;
   private final long total;
-  private final SnapshotSchedule<Snapshot> earlier;
-  private @Nullable Snapshot latest;
-  private int numChecks;
+  private final Validator.Live checked;
   // The examples at the next check.
   private long due;
   private boolean isOver;
@@ -37,21 +32,15 @@ final class LiveValidation {
    *
    * @param perEpoch the examples between two of those
    * @param total the examples of all epochs
-   * @param maxSnapshots that the trace keeps
    */
   LiveValidation(
-      DriverClient client,
-      Validator validator,
-      long numRows,
-      long perEpoch,
-      long total,
-      int maxSnapshots) {
+      DriverClient client, Validator validator, long numRows, long perEpoch, long total) {
     this.client = client;
     this.validator = validator;
     this.numRows = numRows;
     this.perEpoch = perEpoch;
     this.total = total;
-    this.earlier = new SnapshotSchedule<Snapshot>(1, maxSnapshots).keepingOldest();
+    this.checked = validator.new Live();
   }
 
   private long checkAfter(long examples) {
@@ -89,24 +78,16 @@ final class LiveValidation {
   }
 
   private void check(SnapshotSummary kept) throws InterruptedException {
-    if (latest != null && earlier.isDue(numChecks - 1)) {
-      earlier.keep(numChecks - 1, latest);
-    }
     double[] weights = client.weights(kept.version());
-    latest = new Snapshot(kept.progress(numRows), weights, null, kept.staleness(), List.of());
-    numChecks++;
     due = checkAfter(kept.numExamples());
     isOver =
-        (kept.version() > 0 && validator.check(latest.progress(), weights))
+        checked.check(
+                new Snapshot(kept.progress(numRows), weights, null, kept.staleness(), List.of()))
             || kept.numExamples() >= total;
   }
 
-  /** Returns the start and the checks, of which a long run keeps every second, fourth and so on. */
+  /** Returns the start and the checks. */
   List<Snapshot> snapshots() {
-    List<Snapshot> all = new ArrayList<>(earlier.kept());
-    if (latest != null) {
-      all.add(latest);
-    }
-    return all;
+    return checked.take();
   }
 }

@@ -11,6 +11,8 @@ import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.EarlyStopping.Check;
 import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.Progress;
+import dev.triptych.core.training.RunSettings;
+import dev.triptych.core.training.Snapshot;
 import dev.triptych.spark.checkpoint.ValidationCheckpoints;
 import dev.triptych.spark.evaluate.ValidationRows.WeightSource;
 import java.util.ArrayList;
@@ -131,11 +133,6 @@ public final class Validator {
     return isOver();
   }
 
-  /** Returns true if a check needs no Spark job. */
-  public boolean isOnDriver() {
-    return rows.size().fitsDriver();
-  }
-
   /** Returns the validation rows. */
   public JavaRDD<ExampleBlock> blocks() {
     return rows.blocks();
@@ -240,6 +237,32 @@ public final class Validator {
         && Math.abs(bestLoss - saved.bestLoss()) <= 1e-9 * Math.abs(bestLoss)) {
       checks.addAll(saved.checks());
       bestUpdates = saved.bestUpdates();
+    }
+  }
+
+  /** The snapshots of a run that goes on while they are validated, for its trace. Thread-safe. */
+  public final class Live {
+    private final int maxKept = RunSettings.maxCheckedSnapshots(model.numParameters());
+    private final List<Snapshot> kept = new ArrayList<>();
+
+    /** Validates a snapshot unless it is the start, and returns true if the run should stop. */
+    public synchronized boolean check(Snapshot snapshot) {
+      long updates = snapshot.progress().updates();
+      kept.removeIf(repeated -> repeated.progress().updates() >= updates);
+      if (kept.size() >= maxKept) {
+        for (int k = kept.size() - 1; k > 0; k -= 2) {
+          kept.remove(k);
+        }
+      }
+      kept.add(snapshot);
+      return updates > 0 && Validator.this.check(snapshot.progress(), snapshot.weights());
+    }
+
+    /** Removes and returns the snapshots: the first, the latest, and others as memory allows. */
+    public synchronized List<Snapshot> take() {
+      List<Snapshot> all = List.copyOf(kept);
+      kept.clear();
+      return all;
     }
   }
 }

@@ -268,6 +268,12 @@ public final class MembershipEpochs {
     return EpochReply.of(Answer.GO);
   }
 
+  /** Returns true once the first epoch, in which all nodes take part, has been cut short. */
+  public boolean isDisturbed() {
+    return stopReason != null
+        || (epoch != null && (epoch.number() > 1 || phase == Phase.GATHERING));
+  }
+
   /** Whether there is no further epoch. */
   public boolean isOver() {
     return phase == Phase.OVER;

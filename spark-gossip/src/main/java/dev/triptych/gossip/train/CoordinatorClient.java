@@ -6,6 +6,7 @@ import dev.triptych.gossip.rounds.EpochReply.Answer;
 import dev.triptych.gossip.rounds.EpochRequest;
 import dev.triptych.gossip.rounds.EpochRequest.Complaint;
 import dev.triptych.gossip.train.EarlyEnd.SegmentEnd;
+import dev.triptych.gossip.train.RoundSum.NodeSnapshot;
 import dev.triptych.gossip.train.SegmentCoordinator.Claim;
 import dev.triptych.gossip.train.SegmentCoordinator.Reserve;
 import dev.triptych.gossip.train.SegmentCoordinator.Tells;
@@ -131,6 +132,22 @@ final class CoordinatorClient {
     }
   }
 
+  /** Sends a node's weights for a check, without waiting. Signs of life bring the same news. */
+  void post(NodeSnapshot snapshot) {
+    var unused =
+        driver
+            .ask(endpoint, "a check", new LiveChecks.Posted(snapshot), maxWait)
+            .thenAccept(this::hear);
+  }
+
+  private void hear(EarlyEnd.Reply news) {
+    end.hear(news);
+    Runnable halting = halt;
+    if (halting != null && end.isPassed()) {
+      halting.run();
+    }
+  }
+
   /** Asks for at most so many of the {@link StepBudget}'s steps. */
   CompletableFuture<StepBudget.Grant> claim(int node, int wanted) {
     return driver.ask(endpoint, "steps for node " + node, new Claim(node, wanted), maxWait);
@@ -149,7 +166,7 @@ final class CoordinatorClient {
     do {
       told =
           TaskWait.forValue(driver.ask(endpoint, what, new Tells(news, end.poll()), REPLY_TIMEOUT));
-      end.hear(told.end());
+      hear(told.end());
     } while (told.reply().answer() == Answer.WAIT);
     return told.reply();
   }

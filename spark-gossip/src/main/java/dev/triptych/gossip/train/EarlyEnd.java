@@ -21,10 +21,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All nodes must stop after the same round. Each task proposes the first round that none of its
  * nodes has begun, and pauses there. The largest proposal becomes the end. Without rounds, the
- * driver just grants no more steps. Thread-safe.
+ * driver just grants no more steps.
+ *
+ * <p>{@link LiveChecks} end a segment too. They keep the nodes below a limit, at which the segment
+ * ends if a node is lost, because its checks would stay incomplete. Thread-safe.
  */
 final class EarlyEnd implements AutoCloseable {
   static final long NONE = -1;
+  static final long UNLIMITED = Long.MAX_VALUE;
   private static final long LOOK_MILLIS = 200;
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
 
@@ -37,6 +41,7 @@ final class EarlyEnd implements AutoCloseable {
   private boolean hasOtherSlots;
   private long askedAt;
   private long end = NONE;
+  private long limit = UNLIMITED;
 
   /** Accompanies all that a task tells the driver, with its proposal or {@link #NONE}. */
   record Poll(String executor, List<Integer> nodes, long proposal) {}
@@ -46,10 +51,11 @@ final class EarlyEnd implements AutoCloseable {
    *
    * @param wantsProposal whether the segment is to end early
    * @param end the update at which it ends, or {@link #NONE} while that is undecided
+   * @param limit the first round that must not begin yet
    * @param isLeaving whether the task's executor is decommissioning
    */
-  record Reply(boolean wantsProposal, long end, boolean isLeaving) {
-    static final Reply NO_NEWS = new Reply(false, NONE, false);
+  record Reply(boolean wantsProposal, long end, long limit, boolean isLeaving) {
+    static final Reply NO_NEWS = new Reply(false, NONE, NONE, false);
   }
 
   EarlyEnd(SparkContext spark, Segment segment, @Nullable StepBudget budget) {
@@ -91,7 +97,28 @@ final class EarlyEnd implements AutoCloseable {
     if (end == NONE && !left.isEmpty()) {
       end = isOver ? segment.end() : decide(poll);
     }
-    return new Reply(!left.isEmpty(), end, isLeaving);
+    return new Reply(!left.isEmpty(), end, limit, isLeaving);
+  }
+
+  /** Returns what holds for every task. */
+  synchronized Reply news() {
+    return new Reply(false, end, limit, false);
+  }
+
+  synchronized void limitTo(long round) {
+    limit = round;
+  }
+
+  /** Ends the segment at an update that all nodes have reached, unless its end is decided. */
+  synchronized void endAt(long update) {
+    end = end == NONE ? update : end;
+  }
+
+  /** Ends the segment at its limit, if it has one. */
+  synchronized void endAtLimit() {
+    if (limit != UNLIMITED) {
+      endAt(limit);
+    }
   }
 
   private long decide(Poll poll) {
@@ -124,6 +151,7 @@ final class EarlyEnd implements AutoCloseable {
     private long latestBegun;
     private long proposal = NONE;
     private long decided = NONE;
+    private long limit = NONE;
     private boolean isLeaving;
 
     SegmentEnd(Segment segment, int[] nodes) {
@@ -138,9 +166,10 @@ final class EarlyEnd implements AutoCloseable {
 
     synchronized void hear(Reply reply) {
       isLeaving |= reply.isLeaving();
+      limit = Math.max(limit, reply.limit());
+      notifyAll();
       if (reply.end() != NONE) {
         decided = reply.end();
-        notifyAll();
       } else if (reply.wantsProposal() && proposal == NONE) {
         proposal = latestBegun + 1;
       }
@@ -149,16 +178,28 @@ final class EarlyEnd implements AutoCloseable {
     /** Returns true if a round belongs to the segment. Waits while that is undecided. */
     synchronized boolean mayBegin(long round) throws InterruptedException {
       long deadline = System.nanoTime() + segment.run().maxWait().toNanos();
-      while (decided == NONE && proposal != NONE && round >= proposal && round < segment.end()) {
+      while (decided == NONE && (round >= limit || hasProposed(round))) {
         long left = deadline - System.nanoTime();
         if (left <= 0) {
           throw new IllegalStateException(
-              "timed out in round " + round + " waiting for the driver to end the segment");
+              "timed out in round " + round + " waiting for the driver");
         }
         TimeUnit.NANOSECONDS.timedWait(this, left);
       }
+      if (round >= update()) {
+        return false;
+      }
       latestBegun = Math.max(latestBegun, round);
-      return round < update();
+      return true;
+    }
+
+    private boolean hasProposed(long round) {
+      return proposal != NONE && round >= proposal && round < segment.end();
+    }
+
+    /** Returns true if a node has begun a round beyond the end, which its neighbors may not do. */
+    synchronized boolean isPassed() {
+      return latestBegun >= update();
     }
 
     /** Returns the update at which the segment ends, as far as this task knows. */

@@ -21,6 +21,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.BlockStore;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -53,6 +54,7 @@ final class GossipRun {
   private final Nodes nodes;
   private final RunCheckpoints checkpoints;
   private final @Nullable Validator validator;
+  private final Validator.@Nullable Live live;
   private final @Nullable StepBudget budget; // without rounds
   private final double epochsPerUpdate;
   private final long totalUpdates;
@@ -63,6 +65,8 @@ final class GossipRun {
   private double clockSeconds;
 
   private int numRestarts;
+  // The update of the live check that has ended the run, or null.
+  private volatile @Nullable Long overAt;
 
   /** Who trains the nodes: Spark's tasks, or a simulation. */
   interface Nodes {
@@ -70,8 +74,9 @@ final class GossipRun {
      * Trains all nodes from one update to {@link SegmentResult#end}.
      *
      * @param budget hands out the steps where there are no rounds, else null
+     * @param judge of the segment's {@link Segment#liveChecks}
      */
-    SegmentResult train(Segment segment, @Nullable StepBudget budget);
+    SegmentResult train(Segment segment, @Nullable StepBudget budget, LiveChecks.Judge judge);
 
     int numTasks();
 
@@ -122,6 +127,7 @@ final class GossipRun {
     this.progress = progress;
     this.nodes = nodes;
     this.validator = progress.validator();
+    this.live = validator != null && run.budget().checksLive() ? validator.new Live() : null;
     this.budget = settings.hasRounds() ? null : new StepBudget(run.numWorkers());
     this.epochsPerUpdate =
         data.epochsPerStep(run.batchSize()) / (budget == null ? 1 : run.numWorkers());
@@ -178,19 +184,19 @@ final class GossipRun {
         new CheckpointCuts(saving, epochsPerUpdate, totalUpdates, System.nanoTime());
     long numValues = (long) objective.model().numParameters() * run.numWorkers();
     while (done < totalUpdates) {
-      long stop = run.nextStop(done, totalUpdates);
+      long stop = live != null ? totalUpdates : run.nextStop(done, totalUpdates);
       long end = Math.min(stop, cuts.after(done, clockSeconds, System.nanoTime()));
       SnapshotPlan plan = SnapshotPlan.of(run, done, end, totalUpdates, numValues);
       boolean reached = false;
-      // More than once if a segment ends early to leave an executor.
-      while (done < end && !reached && divergedAt() == null) {
+      // More than once if a segment ends early, to leave an executor or after a loss.
+      while (done < end && !reached && divergedAt() == null && overAt == null) {
         reached = evaluate(trainSegment(end, plan));
       }
       boolean isOutOfTime = end < totalUpdates && run.isOutOfTime(clockSeconds);
       StopReason reason = StopReason.of(divergedAt() != null, reached, () -> isOutOfTime);
       if (reason != null) {
         return reason;
-      } else if (end == stop && isOver()) {
+      } else if (live != null ? overAt != null : end == stop && isOver()) {
         break;
       } else if (end < totalUpdates && saving != null && cuts.isDue(done, System.nanoTime())) {
         if (validator != null) {
@@ -223,11 +229,11 @@ final class GossipRun {
               plan,
               states.handles(),
               output,
-              end < totalUpdates);
-      SegmentResult result = nodes.train(segment, budget);
+              totalUpdates);
+      SegmentResult result = nodes.train(segment, budget, this::judge);
       if (!result.mustRepeat) {
-        done = result.end;
-        if (done < totalUpdates) {
+        done = Objects.requireNonNullElse(overAt, result.end);
+        if (done < totalUpdates && overAt == null) {
           states.advance(result.stateHandles(output), roundOf);
         }
         return result;
@@ -236,6 +242,14 @@ final class GossipRun {
     }
     throw new IllegalStateException(
         "executors repeatedly failed to read the node states of update " + done);
+  }
+
+  /** Is called on another thread, while a segment trains. */
+  private boolean judge(long update, RoundSum sum) {
+    Snapshot mean =
+        sum.mean(update, update * epochsPerUpdate, clockSeconds, sum(node -> node.bytesSent));
+    overAt = Objects.requireNonNull(live).check(mean) ? (Long) update : null;
+    return overAt != null;
   }
 
   /** Counts and evaluates a segment; true if a snapshot reaches the target. */
@@ -269,6 +283,11 @@ final class GossipRun {
             means.add(sum.mean(update, update * epochsPerUpdate, clockSeconds, bytesBefore));
           }
         });
+    if (live != null) {
+      means.addAll(live.take());
+      means.removeIf(mean -> mean.progress().updates() > done);
+      means.sort(Comparator.comparingLong(mean -> mean.progress().updates()));
+    }
     return means;
   }
 

@@ -67,7 +67,7 @@ record GossipTask(Segment segment, DeskAddress driver, @Nullable StealingClient 
     var maker = segment.gradients();
     for (Worker worker : workers) {
       if (segment.settings().hasRounds()) {
-        nodes.add(new RoundWorker(segment, client.end(), worker));
+        nodes.add(new RoundWorker(segment, client, worker));
       } else {
         var gradients =
             stealing == null

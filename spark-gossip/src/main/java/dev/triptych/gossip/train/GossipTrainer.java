@@ -19,7 +19,8 @@ import dev.triptych.spark.worker.WorkStealing;
  * that the epochs ask for as fast as each of them is, and snapshots are of nearly one time.
  *
  * <p>With a target the rounds are cut into segments, one Spark job each; in between, the mean is
- * evaluated while the clock stands still. Large node states stay on the executors.
+ * evaluated while the clock stands still. {@link LiveChecks} need no segments. Large node states
+ * stay on the executors.
  */
 public final class GossipTrainer implements Trainer<GossipSettings> {
 

@@ -35,7 +35,7 @@ final class RoundSum implements Serializable {
   private final TreeMap<Integer, double[]> nodeWeights = new TreeMap<>();
 
   /**
-   * One node at one moment of a segment. Stays in its task.
+   * One node at one moment of a segment.
    *
    * @param update the round after which the weights were copied; without rounds, the progress of
    *     all nodes together at which that was due

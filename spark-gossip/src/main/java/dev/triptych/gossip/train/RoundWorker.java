@@ -6,17 +6,23 @@ import dev.triptych.gossip.algorithm.NodeState;
 import dev.triptych.gossip.rounds.Epoch;
 import dev.triptych.gossip.rounds.GossipNode;
 import dev.triptych.gossip.rounds.Neighbourhood;
-import dev.triptych.gossip.train.EarlyEnd.SegmentEnd;
 import dev.triptych.spark.worker.LentCores;
 import dev.triptych.spark.worker.Worker;
+import java.util.HashSet;
+import java.util.Set;
 
 /** Drives a {@link GossipNode}: brings its messages round by round. */
 final class RoundWorker extends NodeWorker {
   private final GossipNode node;
+  private final CoordinatorClient client;
+  // The rounds of the checks that are still to come.
+  private final Set<Long> checks;
   private volatile long sentRound = -1;
 
-  RoundWorker(Segment segment, SegmentEnd end, Worker worker) {
-    super(segment, end, worker);
+  RoundWorker(Segment segment, CoordinatorClient client, Worker worker) {
+    super(segment, client.end(), worker);
+    this.client = client;
+    this.checks = new HashSet<>(segment.liveChecks());
     GossipNode.Gradient work =
         segment.localWork(worker.rows(), number, new LentCores(segment.run().maxWait()));
     this.node =
@@ -43,6 +49,9 @@ final class RoundWorker extends NodeWorker {
       node.join(epoch);
       do {
         betweenRounds(node);
+        if (checks.remove(node.round())) {
+          client.post(snapshot(node.round(), node.round(), node.state().result()));
+        }
       } while (end.mayBegin(node.round()) && doRound(epoch, mailbox));
       if (tally.divergedAt != null) {
         transport.halt();

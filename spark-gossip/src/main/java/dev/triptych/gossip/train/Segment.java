@@ -18,6 +18,7 @@ import dev.triptych.gossip.train.RunStates.DriverLimit;
 import dev.triptych.spark.data.WorkerRows;
 import dev.triptych.spark.rdd.BlockStore;
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param snapshots when the nodes copy their weights
  * @param states the nodes' states by node
  * @param output where tasks leave results that exceed the {@link DriverLimit}
- * @param returnsStates whether the final states are needed
+ * @param total updates of the whole run
  */
 record Segment(
     Objective objective,
@@ -43,10 +44,30 @@ record Segment(
     SnapshotPlan snapshots,
     List<RunStates.StateHandle> states,
     BlockStore output,
-    boolean returnsStates)
+    long total)
     implements Serializable {
   RunSettings run() {
     return settings.run();
+  }
+
+  /** Returns the updates after which the nodes post their weights for {@link LiveChecks}. */
+  List<Long> liveChecks() {
+    if (!run().budget().checksLive()) {
+      return List.of();
+    }
+    List<Long> checks = new ArrayList<>();
+    for (long done = 0; done < end; ) {
+      done = run().nextStop(done, total);
+      if (done > first && done <= end) {
+        checks.add(done);
+      }
+    }
+    return checks;
+  }
+
+  /** Returns true if the final states are needed. */
+  boolean returnsStates() {
+    return end < total;
   }
 
   double stepSize(long update) {

@@ -46,6 +46,7 @@ final class SegmentCoordinator extends SparkListener implements AutoCloseable {
   private final Desk desk;
   private final Ticker clock;
   private final EarlyEnd earlyEnd;
+  private final LiveChecks checks;
 
   // Guarded by this, as all that follows.
   private final MembershipEpochs epochs;
@@ -76,7 +77,8 @@ final class SegmentCoordinator extends SparkListener implements AutoCloseable {
       String jobId,
       Segment segment,
       @Nullable StepBudget budget,
-      AtomicInteger nextBlock) {
+      AtomicInteger nextBlock,
+      LiveChecks.Judge judge) {
     long maxWait = segment.run().maxWait().toNanos();
     this.spark = spark;
     this.epochs =
@@ -91,7 +93,9 @@ final class SegmentCoordinator extends SparkListener implements AutoCloseable {
                 GRACE_NANOS));
     this.desk = Desk.open(jobId);
     this.earlyEnd = new EarlyEnd(spark, segment, budget);
+    this.checks = new LiveChecks(segment, earlyEnd, judge);
     desk.answer(Tells.class, this::hear);
+    desk.answer(LiveChecks.Posted.class, checks::hear);
     desk.answer(
         Reserve.class, ask -> completedFuture(new Reserved(nextBlock.getAndAdd(ask.count))));
     if (budget != null) {
@@ -140,6 +144,9 @@ final class SegmentCoordinator extends SparkListener implements AutoCloseable {
   }
 
   private void answerWaiting() {
+    if (epochs.isDisturbed()) {
+      earlyEnd.endAtLimit();
+    }
     waiting.removeIf(
         next -> {
           EpochReply reply = epochs.answer(next.task.news);
@@ -160,5 +167,6 @@ final class SegmentCoordinator extends SparkListener implements AutoCloseable {
     clock.close();
     earlyEnd.close();
     desk.close();
+    checks.close();
   }
 }

@@ -64,9 +64,11 @@ abstract class SegmentNode {
   /** Keeps weights that nobody changes from now on, after so many steps of this node. */
   final void keepSnapshot(long update, long steps, double[] weights) {
     lastSnapshot = update;
-    snapshots.keep(
-        update,
-        new NodeSnapshot(number, update, steps, elapsedNanos() / 1e9, tally.bytesSent, weights));
+    snapshots.keep(update, snapshot(update, steps, weights));
+  }
+
+  final NodeSnapshot snapshot(long update, long steps, double[] weights) {
+    return new NodeSnapshot(number, update, steps, elapsedNanos() / 1e9, tally.bytesSent, weights);
   }
 
   /** Adds what the node did, of which so many seconds were spent in mini-batches. */

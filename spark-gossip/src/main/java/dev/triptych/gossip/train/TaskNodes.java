@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.spark.SparkContext;
@@ -68,13 +69,20 @@ final class TaskNodes implements GossipRun.Nodes {
   }
 
   @Override
-  public SegmentResult train(Segment segment, @Nullable StepBudget budget) {
+  public SegmentResult train(Segment segment, @Nullable StepBudget budget, LiveChecks.Judge judge) {
     int maxFailures = Timeouts.maxFailures(spark.conf());
     try {
       for (int failures = 1; ; failures++) {
         boolean mayRepeat = failures < maxFailures;
         Optional<SegmentResult> result =
-            gang.run((workers, launch) -> repeatable(workers, launch, segment, budget, mayRepeat));
+            gang.run(
+                (workers, launch) ->
+                    repeatable(
+                        () -> train(workers, segment, budget, judge),
+                        launch,
+                        segment,
+                        budget,
+                        mayRepeat));
         if (result.isPresent()) {
           return result.get();
         }
@@ -90,7 +98,7 @@ final class TaskNodes implements GossipRun.Nodes {
    * survivors of a lost task could not finish it or trained too long without its rows.
    */
   private Optional<SegmentResult> repeatable(
-      WorkerGroup workers,
+      Supplier<SegmentResult> job,
       GangLaunch launch,
       Segment segment,
       @Nullable StepBudget budget,
@@ -98,7 +106,7 @@ final class TaskNodes implements GossipRun.Nodes {
     long start = System.nanoTime();
     String reason;
     try {
-      SegmentResult result = train(workers, segment, budget);
+      SegmentResult result = job.get();
       double missed = (result.end - absentSince) * segment.epochsPerUpdate() / run.epochs();
       // Steps without rounds cannot be handed out twice.
       if (result.mustRepeat || absent.isEmpty() || missed <= MAX_MISSED || budget != null) {
@@ -122,10 +130,11 @@ final class TaskNodes implements GossipRun.Nodes {
     return Optional.empty();
   }
 
-  private SegmentResult train(WorkerGroup workers, Segment segment, @Nullable StepBudget budget) {
+  private SegmentResult train(
+      WorkerGroup workers, Segment segment, @Nullable StepBudget budget, LiveChecks.Judge judge) {
     String jobId = runId + "-" + segment.first() + "-" + numJobs++;
     try (SegmentCoordinator control =
-            new SegmentCoordinator(spark, jobId, segment, budget, nextBlock);
+            new SegmentCoordinator(spark, jobId, segment, budget, nextBlock, judge);
         Ticker ticker =
             new Ticker(
                 "triptych-gossip-progress",
@@ -151,8 +160,8 @@ final class TaskNodes implements GossipRun.Nodes {
       }
       addLateLosses(result);
       addStoredSums(segment, result);
-      if (result.end < segment.end()) {
-        Set<String> left = control.earlyEnd().executorsLeft();
+      Set<String> left = control.earlyEnd().executorsLeft();
+      if (result.end < segment.end() && !left.isEmpty()) {
         executorsLeft.addAll(left);
         log.warn(
             "run {}: leaving the decommissioning executors {} after update {}",

@@ -48,7 +48,7 @@ final class VirtualNodes implements GossipRun.Nodes {
   }
 
   @Override
-  public SegmentResult train(Segment segment, @Nullable StepBudget budget) {
+  public SegmentResult train(Segment segment, @Nullable StepBudget budget, LiveChecks.Judge judge) {
     numAtWork = blocks.size();
     began = time.now();
     Epoch epoch = Epoch.ofAll(blocks.size(), segment.first());

@@ -150,6 +150,6 @@ final class GossipProblems {
         plan,
         List.of(),
         BlockStore.create(spark),
-        false);
+        100);
   }
 }

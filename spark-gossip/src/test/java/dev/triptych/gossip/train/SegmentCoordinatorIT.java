@@ -28,7 +28,8 @@ class SegmentCoordinatorIT {
   private final SparkContext spark = SparkSessions.localContext().sc();
   private final Segment segment = GossipProblems.segmentOfTwo(spark);
   private final SegmentCoordinator coordinator =
-      new SegmentCoordinator(spark, "test", segment, null, new AtomicInteger());
+      new SegmentCoordinator(
+          spark, "test", segment, null, new AtomicInteger(), (update, sum) -> false);
 
   /** A cancelled run closes its desk before Spark has killed the tasks. */
   @Test

@@ -199,7 +199,7 @@ public final class PlannedRun implements Training {
             given.maxSeconds(),
             given.snapshots(),
             plan.main().plateauTolerance(),
-            validationRows == null ? Budget.Checks.NONE : Budget.Checks.EPOCHS);
+            plan.checks());
     RunSettings run = settings.with(inPlanUnit(planned));
     boolean resumes = saved.isRefinement() && plan.finish().refinement().value();
     ValidatedFit validated =
