@@ -32,9 +32,6 @@ import picocli.CommandLine.Spec;
 
 /** The options that {@code train} and {@code compare} have in common. */
 final class TrainingOptions {
-  /** Every mode needs several passes, and L-BFGS enough iterations for a curve. */
-  static final String COMPARISON_DATA = "synthetic:clicklog,rows=12000,features=1200,nonzeros=60";
-
   private static final Duration DEFAULT_BUDGET = Duration.ofMinutes(5);
   private static final Duration BUDGET_OF_DEFAULT_DATA = Duration.ofSeconds(60);
 
@@ -157,7 +154,8 @@ final class TrainingOptions {
     boolean hasDefaultData = repeats && !isSet("--data");
     // Layer sizes and --features refer to the smaller default, and other models are slow on it too.
 
-    String data = hasDefaultData && problem.isPlainLinear() ? COMPARISON_DATA : problem.data();
+    String data =
+        hasDefaultData && problem.isPlainLinear() ? ProblemOptions.COMPARISON_DATA : problem.data();
     problem.complete(data, Secrets.hidden(data, conf), fitsDefaults);
     if (repeats && !settings.isSet(ComparisonKeys.BUDGET)) {
       settings =

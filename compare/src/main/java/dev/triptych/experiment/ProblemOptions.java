@@ -25,6 +25,13 @@ import picocli.CommandLine.Option;
 
 /** The options of the data, and of the objective on it. Internal; public for the command line. */
 public final class ProblemOptions {
+  /** Every mode needs several passes, and long rows make computing outweigh the messages. */
+  public static final String COMPARISON_DATA =
+      "synthetic:clicklog,rows=24000,features=1000,nonzeros=200";
+
+  /** Its mini-batch with the same optimizer, which takes longer than a message's round trip. */
+  static final int COMPARISON_BATCH = 750;
+
   @Option(
       names = "--data",
       paramLabel = "NAME|PATH|synthetic:SPEC",
@@ -32,7 +39,7 @@ public final class ProblemOptions {
           "A catalog name, a path of LIBSVM, CSV, Parquet, ORC or JSON files, table:NAME"
               + " for a Spark table, or generated data such as"
               + " synthetic:clicklog,rows=20000,features=10000 (default: ${DEFAULT-VALUE},"
-              + " with 12000 rows and 1200 features if compare repeats runs of a linear model).")
+              + " with longer rows if compare repeats runs of a linear model).")
   String data = "synthetic:clicklog";
 
   @Option(

@@ -49,6 +49,11 @@ record Variant(
     if (mode == Mode.MLLIB || isExtra()) {
       own = own.with(Keys.SYNC_ALGORITHM, SyncSettings.Algorithm.SGD);
     }
+    if (isExtra()
+        && !own.isSet(Keys.BATCH)
+        && experiment.problem().data().equals(ProblemOptions.COMPARISON_DATA)) {
+      own = own.with(Keys.BATCH, ProblemOptions.COMPARISON_BATCH);
+    }
     return mode != Mode.SYNC || !experiment.compares()
         ? own
         : own.with(
