@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.family.mlp.MultilayerPerceptron;
+import dev.triptych.core.family.ratings.ItemFactors;
 import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.loss.SquaredLoss;
@@ -121,6 +122,12 @@ class ApprovedPlansTest {
             .on(Scenario.TEST_HOSTS));
     all.put(
         "implicit-confident-async", Scenario.ratings(SERVER, RatingLoss.ofMllib(true, 100, 0.1)));
+    RatingLoss plays = RatingLoss.ofMllib(true, 1, 0.1);
+    all.put(
+        "implicit-high-rank-async",
+        Scenario.ratings(SERVER, plays)
+            .on(Scenario.TEST_HOSTS)
+            .with(s -> s.model = new ItemFactors(plays, 10_000, 128, 100)));
     all.put(
         "batch-census-fm-sync",
         Scenario.census(LBFGS)
