@@ -3,6 +3,7 @@ package dev.triptych.ml;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.triptych.core.training.Phase;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.ml.classification.LogisticRegression;
@@ -18,10 +19,9 @@ class EstimatedTraceIT {
         new LogisticRegression().setRegParam(0.1).setMode(mode).setSeed(seed).fit(rows));
   }
 
-  /** The samples of some seeds have a lower loss than all rows, and those of others a higher. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void aRefinedFitEndsAtTheExactMinimumAndNoEstimateLiesBelowIt(long seed) {
+  void aRefinedFitEndsAtTheExactMinimumAndCorrectsItsEstimates(long seed) {
     Dataset<Row> rows = PairwiseClicks.rows(SparkSessions.local(), 20_000, 1);
     double minimum = fit(rows, "sync", seed).run().finalObjective();
 
@@ -30,7 +30,11 @@ class EstimatedTraceIT {
     TrainingRun run = summary.run();
     assertThat(summary.plan().toString()).contains("1 row in 9 until the refinement");
     assertThat(run.finalObjective()).isCloseTo(minimum, withinPercentage(0.001));
-    assertThat(run.trace().stream().map(TracePoint::objective))
-        .allMatch(objective -> objective > 0.999 * minimum);
+    TracePoint handover =
+        run.trace().stream()
+            .filter(point -> run.plan().phaseOf(point) == Phase.MAIN)
+            .reduce((earlier, later) -> later)
+            .orElseThrow();
+    assertThat(handover.objective()).isBetween(minimum, 1.002 * minimum);
   }
 }
