@@ -57,8 +57,7 @@ final class LiveChecks implements AutoCloseable {
 
   /** Does not block. */
   CompletableFuture<EarlyEnd.Reply> hear(Posted posted) {
-    return CompletableFuture.supplyAsync(() -> add(posted.snapshot()), thread)
-        .thenCompose(judged -> judged);
+    return CompletableFuture.completedFuture(posted.snapshot()).thenComposeAsync(this::add, thread);
   }
 
   private CompletableFuture<EarlyEnd.Reply> add(NodeSnapshot node) {
