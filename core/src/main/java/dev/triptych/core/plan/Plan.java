@@ -127,19 +127,9 @@ public record Plan(
     if (validation != null) {
       return validation.objectiveStride();
     }
-    return family().estimatesTrace(request(), data) || estimatesOnlyMainRun()
+    return family().estimatesTrace(request(), data)
         ? ValidationPlan.stride(request(), data.numRows())
         : 1;
-  }
-
-  /**
-   * Returns true if nothing acts on the objective until a refinement, which computes it exactly.
-   */
-  public boolean estimatesOnlyMainRun() {
-    return validation == null
-        && finish.refinement().value()
-        && main.plateauTolerance() == 0
-        && family().smoothed() == null;
   }
 
   /** Returns true if the first layer of a network computes mini-batch gradients in float32. */

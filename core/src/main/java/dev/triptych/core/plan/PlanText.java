@@ -66,8 +66,7 @@ final class PlanText {
     }
     if (plan.objectiveStride() > 1) {
       String sample = text("objective estimated from 1 row in %d", plan.objectiveStride());
-      String until = plan.estimatesOnlyMainRun() ? " until the refinement" : "";
-      add("Trace", sample + until, "a full pass would slow every check");
+      add("Trace", sample, "a full pass would slow every check");
     }
   }
 

@@ -46,19 +46,6 @@ public record TracePoint(
         progress, objective, testMetric, consensusDistance, maxStaleness, nodeObjectives, result);
   }
 
-  /** Returns the same point with a constant added to all its objectives. */
-  public TracePoint raisedBy(double constant) {
-    List<Double> nodes = nodeObjectives.stream().map(own -> own + constant).toList();
-    return new TracePoint(
-        progress,
-        objective + constant,
-        testMetric,
-        consensusDistance,
-        maxStaleness,
-        nodes,
-        validation);
-  }
-
   /** Returns the same point in a run that had come so far before. */
   public TracePoint after(Progress earlier) {
     return new TracePoint(

@@ -24,7 +24,7 @@ final class LiveChecks implements AutoCloseable {
   private final EarlyEnd end;
   private final Judge judge;
   private final ExecutorService thread =
-      ThreadUtils.newDaemonSingleThreadExecutor("triptych-gossip-checks");
+      ThreadUtils.newDaemonSingleThreadScheduledExecutor("triptych-gossip-checks");
   // By update; only the thread uses it.
   private final Map<Long, Check> open = new HashMap<>();
   private volatile boolean isOver;

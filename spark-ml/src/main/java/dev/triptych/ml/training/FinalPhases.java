@@ -100,16 +100,14 @@ record FinalPhases(
         more);
   }
 
-  private TrainingRun refine(TrainingRun main) {
+  private TrainingRun refine(TrainingRun run) {
     if (validated != null) {
       validated.validator().begin(Phase.REFINEMENT, ValidationPlan.LBFGS_PATIENCE);
     }
     progress.began(Phase.REFINEMENT);
     FitClock.begin(FitClock.Stage.REFINEMENT);
-    TrainingRun more = refinement(objective().startingFrom(main.collectedWeights()), null);
+    TrainingRun more = refinement(objective().startingFrom(run.collectedWeights()), null);
     FitClock.begin(FitClock.Stage.FINISHING);
-    TrainingRun run =
-        plan().estimatesOnlyMainRun() ? endingAt(main, more.trace().get(0).objective()) : main;
     Progress cost = more.last().progress();
     boolean hasStepped = more.stopReason() == StopReason.COMPLETED && more.updates() > 0;
     if (hasStepped && !isSmoothed()) {
@@ -125,12 +123,6 @@ record FinalPhases(
     Progress wasted = new Progress(1, cost.seconds(), cost.epochs(), cost.bytes());
     return refined(
         prune(planned.append(run, Phase.REFINEMENT, run.collectedWeights(), wasted)), more);
-  }
-
-  /** Corrects a trace from a sample of the rows by its error at the last point. */
-  private static TrainingRun endingAt(TrainingRun run, double exact) {
-    double error = exact - run.finalObjective();
-    return run.withTrace(run.trace().stream().map(point -> point.raisedBy(error)).toList());
   }
 
   private TrainingRun refined(TrainingRun run, TrainingRun lbfgs) {

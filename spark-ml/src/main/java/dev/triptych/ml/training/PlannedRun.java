@@ -8,7 +8,6 @@ import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
-import dev.triptych.core.model.Objective;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.MemoryPlan;
 import dev.triptych.core.plan.Plan;
@@ -258,9 +257,8 @@ public final class PlannedRun implements Training {
   /** Adds a phase that ends at these weights; evaluates them in a Spark job. */
   TrainingRun append(TrainingRun run, Phase phase, double[] weights, Progress cost) {
     List<Snapshot> end = List.of(new Snapshot(cost, weights));
-    Objective objective =
-        plan.estimatesOnlyMainRun() ? plan.transform().objective() : plan.tracedObjective();
-    return run.followedBy(phase, weights, SnapshotEvaluator.trace(objective, data, end));
+    return run.followedBy(
+        phase, weights, SnapshotEvaluator.trace(plan.tracedObjective(), data, end));
   }
 
   double labelUnit() {
