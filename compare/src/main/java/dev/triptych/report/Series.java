@@ -28,7 +28,7 @@ record Series(int position, List<Integer> indices, List<Run> runs, int median) {
       Set.of(
           ("seed bytes tasks servers-lost longest-pause shards-moved missed-nodes rejoined-nodes"
                   + " checkpoints resumed target restarts membership underrepresented-workers"
-                  + " refinement decommissioned-executors "
+                  + "  refinement decommissioned-executors replica-moves "
                   + Run.HELD_OUT_STOP)
               .split(" "));
 

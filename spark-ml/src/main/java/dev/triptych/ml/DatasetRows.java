@@ -19,6 +19,7 @@ import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
+import dev.triptych.core.training.Decision;
 import dev.triptych.spark.cluster.TaskSlots;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.data.BlockTransform;
@@ -32,6 +33,7 @@ import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -257,6 +259,10 @@ public final class DatasetRows implements LearnerBatch {
 
   private boolean balancesLoad() {
     return new ModeTraining(params).balancesLoad();
+  }
+
+  List<Decision> readingLines() {
+    return balancesLoad() ? Objects.requireNonNull(packed).readingLines() : List.of();
   }
 
   private int aggregationDepth() {

@@ -14,7 +14,6 @@ import dev.triptych.ml.training.Residuals;
 import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
-import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.PredictionModel;
@@ -120,7 +119,7 @@ public record Fit(
             FeatureTransform.unlessOnes(effective),
             () -> rows.validation(model),
             training.generalization(model, decay),
-            List.of(),
+            rows.readingLines(),
             isContinued,
             null),
         (planned, run) -> {

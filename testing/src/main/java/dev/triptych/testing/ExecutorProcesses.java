@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
@@ -47,6 +48,19 @@ public final class ExecutorProcesses {
     Collection<ProcessHandle> executors = running().values();
     executors.forEach(ProcessHandle::destroyForcibly);
     executors.forEach(executor -> executor.onExit().orTimeout(20, TimeUnit.SECONDS).join());
+  }
+
+  /** Lets an executor run only a tenth of the time, until the result is closed. */
+  public static AutoCloseable throttle(String id) throws IOException {
+    long pid = Objects.requireNonNull(running().get(Integer.valueOf(id))).pid();
+    String script =
+        "trap 'kill -CONT $0; exit' TERM;"
+            + " while kill -STOP $0; do sleep 0.09; kill -CONT $0; sleep 0.01; done";
+    Process shell = new ProcessBuilder("sh", "-c", script, String.valueOf(pid)).start();
+    return () -> {
+      shell.destroy();
+      shell.onExit().get(20, TimeUnit.SECONDS);
+    };
   }
 
   /** All of it; the JDK cuts long ones. */

@@ -119,4 +119,48 @@ public record ExecutorSpeeds(List<Executor> slow) {
         .findFirst()
         .orElse(null);
   }
+
+  /** Notices that a replica has become much slower than it was before. Not thread-safe. */
+  public static final class Slowdown {
+    /** One or two long intervals can be a checkpoint or a server's failover. */
+    private static final int MIN_INTERVALS = 3;
+
+    private long rounds = -1;
+    private long nanos;
+    private long usualRounds;
+    private long usualNanos;
+    private int numSlowIntervals;
+    private double lostNanos;
+
+    /**
+     * Returns the time that the current slowdown has cost, or 0. Moving once that exceeds the cost
+     * of a move is at most twice as costly as the best choice in hindsight.
+     */
+    public double observe(long roundsNow, long nanosNow) {
+      if (rounds <= 0) {
+        // The first round includes loading the rows.
+        rounds = roundsNow;
+        nanos = nanosNow;
+      } else if (roundsNow > rounds && nanosNow - nanos > NOISE_NANOS) {
+        add(roundsNow - rounds, nanosNow - nanos);
+        rounds = roundsNow;
+        nanos = nanosNow;
+      }
+      return numSlowIntervals < MIN_INTERVALS ? 0 : lostNanos;
+    }
+
+    private void add(long numRounds, long interval) {
+      double expected =
+          (double) usualNanos * (double) numRounds / (double) Math.max(1, usualRounds);
+      if (usualRounds > 0 && expected < MAX_SPEED * (double) interval) {
+        numSlowIntervals++;
+        lostNanos += (double) interval - expected;
+      } else {
+        numSlowIntervals = 0;
+        lostNanos = 0;
+        usualRounds += numRounds;
+        usualNanos += interval;
+      }
+    }
+  }
 }

@@ -28,6 +28,9 @@ public record Replicas(
   /** The time that measuring the link and the messages takes. */
   private static final double MEASURING_NANOS = 1e9;
 
+  /** Starting a replica on an executor that has not compiled its code yet. */
+  private static final double WARM_UP_NANOS = 1e9;
+
   /** Returns the replicas of the data that a sample is this share of, or null for workers. */
   public static @Nullable Replicas ofWhole(
       Request request, Model model, DataSummary sample, double share, Resources resources) {
@@ -193,6 +196,12 @@ public record Replicas(
   public boolean dependOnNetwork() {
     return costs.resources().numExecutors() > 1
         && costs.gainFromFreeLinks(count.value()) > MEASURING_NANOS;
+  }
+
+  /** Returns the time that one replica needs to continue on another executor. */
+  public double movingNanos() {
+    double bytes = (double) costs.cacheBytes() / count.value();
+    return WARM_UP_NANOS + 1e9 * bytes / costs.resources().linkBytesPerSecond();
   }
 
   /** Returns true if there is no choice of executors. */

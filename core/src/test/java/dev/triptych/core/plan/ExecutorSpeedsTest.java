@@ -91,4 +91,29 @@ class ExecutorSpeedsTest {
   void theResultOfOtherModesDoesNotDependOnSpeeds(Method.Family mode) {
     assertThat(replicas(mode, 2, null, ONE_SLOW, 5_000_000).shares()).containsExactly(1, 1);
   }
+
+  /** Returns what a slowdown has cost after rounds of these milliseconds, in milliseconds. */
+  private static double lostAfter(long... rounds) {
+    ExecutorSpeeds.Slowdown slowdown = new ExecutorSpeeds.Slowdown();
+    double lost = 0;
+    long nanos = 0;
+    for (int round = 0; round < rounds.length; round++) {
+      nanos += rounds[round] * 1_000_000;
+      lost = slowdown.observe(round + 1, nanos);
+    }
+    return lost / 1e6;
+  }
+
+  @Test
+  void aLastingSlowdownCostsTheTimeBeyondTheEarlierRounds() {
+    assertThat(lostAfter(9000, 300, 300, 1500, 1500, 1500)).isEqualTo(3600);
+  }
+
+  @Test
+  void pausesMildSlowdownsAndRecoveredOnesCostNothing() {
+    assertThat(lostAfter(300, 300, 300, 9000, 9000)).isZero();
+    assertThat(lostAfter(300, 300, 300, 550, 550, 550, 550)).isZero();
+    assertThat(lostAfter(300, 300, 300, 1500, 1500, 1500, 300)).isZero();
+    assertThat(lostAfter(10, 10, 10, 50, 50, 50)).isZero();
+  }
 }

@@ -158,6 +158,14 @@ abstract class AsyncRun {
     return null;
   }
 
+  /** Sees how the first shard stands, and may stop the workers to move one of them. */
+  void watch(ShardStatus first) throws InterruptedException {}
+
+  /** Returns true if the workers have stopped for that. */
+  boolean isMoving() {
+    return false;
+  }
+
   /** Trains until the epochs are done or there is a reason to stop earlier. */
   final AsyncTrainer.Outcome train() throws InterruptedException {
     // A clock is one gradient of every worker.
@@ -198,7 +206,7 @@ abstract class AsyncRun {
             numClocks * examplesPerClock);
     live = checks;
     do {
-      trainUntil(checks.budget(), clocksPerEpoch * run.numWorkers());
+      runJob(checks.budget(), clocksPerEpoch * run.numWorkers());
       checks.catchUp(status());
     } while (!checks.isOver() && !hasDiverged());
     // The run ends at its last check: what the workers did meanwhile does not count.
@@ -248,7 +256,7 @@ abstract class AsyncRun {
     return status().stream().anyMatch(shard -> shard.progress() == RunPhase.DIVERGED);
   }
 
-  private boolean hasUnblockedReplicas() {
+  final boolean hasUnblockedReplicas() {
     return run.steps().local().sendsChanges()
         && settings.consistency().kind() == Consistency.Kind.ASP;
   }
@@ -273,7 +281,9 @@ abstract class AsyncRun {
               .toList();
         } catch (TimeoutException e) {
           if (live != null) {
-            live.catchUp(status());
+            List<ShardStatus> shards = status();
+            live.catchUp(shards);
+            watch(shards.get(0));
             if (System.nanoTime() - lastLook < LOOK_NANOS) {
               continue;
             }
@@ -300,6 +310,12 @@ abstract class AsyncRun {
   }
 
   private void trainUntil(long numExamples, long snapshotInterval) throws InterruptedException {
+    do {
+      runJob(numExamples, snapshotInterval);
+    } while (isMoving() && isShortOf(numExamples));
+  }
+
+  private void runJob(long numExamples, long snapshotInterval) throws InterruptedException {
     extend(numExamples, snapshotInterval);
     List<WorkerTally> done = runWorkers();
     while (done.isEmpty()) {
@@ -359,6 +375,7 @@ abstract class AsyncRun {
               loads.size(), shard.bytesReceived(), shard.bytesSent(), shard.numParked()));
     }
     ShardStatus first = shards.get(0);
+    watch(first);
     progress.progressed((double) first.numExamples() / data.numRows(), run.epochs());
     progress.observed(
         new LiveStatus(first.version(), first.staleness().mean(), first.staleness().max(), loads));

@@ -10,6 +10,7 @@ import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.ProgressListener;
@@ -18,6 +19,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.evaluate.Validator;
 import dev.triptych.spark.rdd.BlockStore;
 import dev.triptych.spark.worker.Gang;
+import dev.triptych.spark.worker.ReplicaMoves;
 import dev.triptych.spark.worker.WorkStealing;
 import dev.triptych.spark.worker.WorkerGroup;
 import java.io.IOException;
@@ -33,6 +35,8 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
   private final RunServers servers;
   private final Gang gang;
   private final Checkpointer checkpointer;
+  // Null unless an executor may be idle.
+  private final @Nullable ReplicaMoves moves;
   private @Nullable WorkStealing stealing;
 
   // What the workers of the last job have left for those of the next.
@@ -53,6 +57,11 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
             run,
             slots -> isSparse ? WorkerGroup.ofCompact(data, slots) : WorkerGroup.of(data, slots));
     checkpointer = new Checkpointer(objective, data, settings, servers);
+    Replicas replicas = data.summary().layout().replicas();
+    moves =
+        replicas != null && !replicas.areOnEveryExecutor() && hasUnblockedReplicas()
+            ? new ReplicaMoves(data, replicas)
+            : null;
   }
 
   @Override
@@ -90,7 +99,23 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
   }
 
   @Override
+  void watch(ShardStatus first) throws InterruptedException {
+    if (moves != null && moves.observe(first.clocks(), first.nanos())) {
+      // The workers finish their rounds, and hand their optimizers over to the next job.
+      client().tell(new Request.MoveBudget(0), "stopping the workers");
+    }
+  }
+
+  @Override
+  boolean isMoving() {
+    return moves != null && moves.isDue();
+  }
+
+  @Override
   List<WorkerTally> runWorkers() throws InterruptedException {
+    if (moves != null) {
+      moves.carryOut();
+    }
     servers.recruit();
     BlockStore next = BlockStore.create(spark);
     BlockStore obsolete = next;
@@ -232,6 +257,9 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
   void describe(Map<String, String> words) throws InterruptedException {
     super.describe(words);
     servers.describe(words);
+    if (moves != null) {
+      moves.describe(words);
+    }
     checkpointer.files.describe(words);
     long bytes = 0;
     long plain = 0;

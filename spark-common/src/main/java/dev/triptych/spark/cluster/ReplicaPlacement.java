@@ -89,7 +89,8 @@ public final class ReplicaPlacement implements AutoCloseable {
    * Returns the IDs of at most {@code count} executors: the fastest, among them those that this fit
    * has, then the least used.
    */
-  static List<String> choose(Collection<String> executors, int count, ExecutorSpeeds speeds) {
+  public static List<String> choose(
+      Collection<String> executors, int count, ExecutorSpeeds speeds) {
     synchronized (RUNNING) {
       List<String> own = RUNNING.getOrDefault(Thread.currentThread(), new ArrayList<>());
       Map<String, Integer> numFits = new HashMap<>();

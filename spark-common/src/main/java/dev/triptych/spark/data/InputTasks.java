@@ -1,5 +1,6 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.training.Decision;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,6 +55,15 @@ final class InputTasks {
       return rows.coalesce(cores);
     }
     return isLocal ? rows.coalesce(TASKS_PER_CORE * cores) : rows;
+  }
+
+  /** Returns the plan's line for input that a cluster has read in several tasks per core. */
+  static List<Decision> lines(JavaRDD<?> read) {
+    int numTasks = read.getNumPartitions();
+    return read.context().isLocal() || numTasks <= read.context().defaultParallelism()
+        ? List.of()
+        : List.of(
+            new Decision("Reading", numTasks + " tasks", "a slow executor takes fewer of them"));
   }
 
   /** Returns the same rows in up to so many tasks, or null unless they come straight from files. */

@@ -4,6 +4,7 @@ import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureHistogram;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.plan.ExecutorSpeeds;
+import dev.triptych.core.training.Decision;
 import dev.triptych.spark.cluster.ReadingTimes;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.GroupedRdd;
@@ -128,6 +129,11 @@ public final class PackedRows implements AutoCloseable {
   /** Returns what {@link #ofVectors} has seen. */
   public RowSummary summary() {
     return Objects.requireNonNull(summary);
+  }
+
+  /** Returns the plan's line about the reading tasks, if they balance the load. */
+  public List<Decision> readingLines() {
+    return InputTasks.lines(cached);
   }
 
   /** Returns the size of the cache. */

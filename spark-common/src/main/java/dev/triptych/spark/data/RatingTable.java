@@ -2,6 +2,7 @@ package dev.triptych.spark.data;
 
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.core.plan.ExecutorSpeeds;
+import dev.triptych.core.training.Decision;
 import dev.triptych.spark.cluster.ReadingTimes;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.rdd.GroupedRdd;
@@ -222,6 +223,11 @@ public final class RatingTable implements AutoCloseable {
   /** Returns what reading the ratings has shown about the executors. */
   public ExecutorSpeeds speeds() {
     return speeds;
+  }
+
+  /** Returns the plan's line about the reading tasks, if they balance the load. */
+  public List<Decision> readingLines() {
+    return InputTasks.lines(cached);
   }
 
   /** Returns the context that holds the ratings. */

@@ -3,6 +3,7 @@ package dev.triptych.spark.worker;
 import dev.triptych.core.stealing.WorkScheduler.Chunk;
 import dev.triptych.spark.rdd.BlockCopies;
 import dev.triptych.spark.transport.LinkMeter;
+import java.util.Collection;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -21,11 +22,11 @@ import scala.Option;
 import scala.reflect.ClassTag;
 
 /**
- * Copies cached blocks from other executors into this one's block manager, in the background.
+ * Copies cached blocks from other executors into this one's block manager.
  *
- * <p>Tasks read them through {@link BlockCopies}. The driver does not learn of a copy, or it would
- * start the owner's next task here. Nothing is ever recomputed, so a lost executor cannot fail its
- * helpers. Thread-safe.
+ * <p>Tasks read stolen ones through {@link BlockCopies}. The driver does not learn of such a copy,
+ * or it would start the owner's next task here. Nothing is ever recomputed, so a lost executor
+ * cannot fail its helpers. Thread-safe.
  */
 final class Transfers {
   private static final Logger LOG = LoggerFactory.getLogger(Transfers.class);
@@ -86,7 +87,7 @@ final class Transfers {
         long size = bytes.get().size();
         numBytes += size;
         if (manager.getStatus(copy).isEmpty()
-            && !store(manager, copy, bytes.get(), block.getValue())) {
+            && !store(manager, copy, bytes.get(), block.getValue(), false)) {
           return OptionalLong.empty();
         }
         COPIES.put(copy, runId);
@@ -104,14 +105,46 @@ final class Transfers {
     return OptionalLong.of(numBytes);
   }
 
+  /** Makes this executor a holder of the blocks themselves, if it has that ID. */
+  static void adopt(String executor, Map<RDDBlockId, StorageLevel> blocks) {
+    BlockManager manager = SparkEnv.get().blockManager();
+    if (!manager.blockManagerId().executorId().equals(executor)) {
+      return;
+    }
+    blocks.forEach(
+        (id, level) -> {
+          Option<ChunkedByteBuffer> bytes = manager.getRemoteBytes(id);
+          if (bytes.isDefined()) {
+            store(manager, id, bytes.get(), level, true);
+          }
+        });
+  }
+
+  /** Drops those of the blocks that another executor holds too, if this one has that ID. */
+  static void giveUp(String executor, Collection<RDDBlockId> blocks) {
+    BlockManager manager = SparkEnv.get().blockManager();
+    if (!manager.blockManagerId().executorId().equals(executor)) {
+      return;
+    }
+    for (RDDBlockId id : blocks) {
+      if (manager.getStatus(id).isDefined() && manager.master().getLocations(id).size() > 1) {
+        manager.removeBlock(id, true);
+      }
+    }
+  }
+
   private static boolean store(
-      BlockManager manager, RDDBlockId id, ChunkedByteBuffer bytes, StorageLevel level) {
+      BlockManager manager,
+      RDDBlockId id,
+      ChunkedByteBuffer bytes,
+      StorageLevel level,
+      boolean tellsDriver) {
     ClassTag<Object> any = ClassTag.apply(Object.class);
     return manager.putIterator(
         id,
         manager.serializerManager().dataDeserializeStream(id, bytes.toInputStream(true), any),
         level,
-        false,
+        tellsDriver,
         any);
   }
 }

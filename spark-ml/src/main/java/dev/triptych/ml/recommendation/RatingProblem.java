@@ -20,6 +20,7 @@ import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.RunSettings;
+import dev.triptych.ml.ModeTraining;
 import dev.triptych.ml.training.Training;
 import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.checkpoint.Checkpoints;
@@ -225,6 +226,7 @@ public final class RatingProblem implements TrainingProblem.OwnSolver, AutoClose
                 : matrix.byWorker(RatingMatrix.withContext(matrix.byUser(), given)),
         generalization,
         Stream.of(
+                new ModeTraining(als).balancesLoad() ? table.readingLines() : List.<Decision>of(),
                 earlier,
                 List.of(RatingsPlan.line(RatingsPlan.byUser(als.loss()))),
                 RatingsPlan.biasLines(biases),
