@@ -1,7 +1,8 @@
 package dev.triptych.core.kernel;
 
-import static jdk.incubator.vector.FloatVector.broadcast;
-import static jdk.incubator.vector.FloatVector.fromArray;
+import static dev.triptych.core.kernel.FloatVectors.exact;
+import static dev.triptych.core.kernel.FloatVectors.load;
+import static dev.triptych.core.kernel.FloatVectors.splat;
 import static jdk.incubator.vector.FloatVector.zero;
 
 import jdk.incubator.vector.FloatVector;
@@ -25,12 +26,12 @@ final class FactorVectors {
     FloatVector sum = zero(S);
     FloatVector pairs = zero(S);
     for (int e = from; e < to; e++) {
-      FloatVector term = fromArray(S, table, row[e] * stride + f).mul(broadcast(S, x[e]));
-      pairs = sum.fma(term, pairs);
-      sum = sum.add(term);
+      FloatVector term = load(table, row[e] * stride + f).mul(splat(x[e]));
+      pairs = exact(sum).fma(term, pairs);
+      sum = term.add(sum);
     }
-    sum.intoArray(sums, f);
-    return pairs.reduceLanes(VectorOperators.ADD);
+    exact(sum).intoArray(sums, f);
+    return exact(pairs).reduceLanes(VectorOperators.ADD);
   }
 
   /** The gradient of v_j is x_j (slope · sums + own · x_j v_j). */
@@ -46,14 +47,14 @@ final class FactorVectors {
       float slope,
       float own,
       float stepSize) {
-    FloatVector pull = fromArray(S, sums, f).mul(broadcast(S, slope));
-    FloatVector one = broadcast(S, 1f);
-    FloatVector descent = broadcast(S, -stepSize);
+    FloatVector pull = load(sums, f).mul(splat(slope));
+    FloatVector one = splat(1f);
+    FloatVector descent = splat(-stepSize);
     for (int e = from; e < to; e++) {
       int at = row[e] * stride + f;
-      FloatVector v = fromArray(S, table, at);
-      FloatVector g = v.fma(broadcast(S, own * x[e]), pull).mul(broadcast(S, x[e]));
-      FloatVector squares = g.fma(g, fromArray(S, table, at + sums.length));
+      FloatVector v = load(table, at);
+      FloatVector g = v.fma(splat(own * x[e]), pull).mul(splat(x[e]));
+      FloatVector squares = g.fma(g, load(table, at + sums.length));
       squares.intoArray(table, at + sums.length);
       g.div(squares.sqrt().add(one)).fma(descent, v).intoArray(table, at);
     }

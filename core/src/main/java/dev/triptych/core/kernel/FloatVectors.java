@@ -3,16 +3,23 @@ package dev.triptych.core.kernel;
 import static jdk.incubator.vector.FloatVector.broadcast;
 import static jdk.incubator.vector.FloatVector.fromArray;
 import static jdk.incubator.vector.FloatVector.zero;
+import static jdk.incubator.vector.VectorOperators.FMA;
 
 import jdk.incubator.vector.FloatVector;
 import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
-/** The vectorized loops of {@link FloatMatrix}; loaded only where the Vector API is. */
+/**
+ * The vectorized loops of {@link FloatMatrix}, and the vectors of all float32 loops; loaded only
+ * where the Vector API is.
+ *
+ * <p>Call methods only on a vector whose class the JIT compiler knows: the result of an operation,
+ * {@link #load}, {@link #splat} or {@link #exact}. Otherwise it relies on type profiles that both
+ * species share, and allocates vectors on the heap, which takes many times as long.
+ */
 final class FloatVectors {
   /**
-   * The species of every float32 loop. With two in one JVM, the JIT compiler allocates vectors on
-   * the heap, which takes six times as long. Short rows could not fill a wider one.
+   * The species of all float32 loops but {@link #combine}. Short rows could not fill a wider one.
    */
   static final VectorSpecies<Float> S =
       FloatVector.SPECIES_MAX.length() > FloatVector.SPECIES_256.length()
@@ -21,17 +28,38 @@ final class FloatVectors {
 
   private static final int LANES = S.length();
 
+  private static final VectorSpecies<Float> WIDE = FloatVector.SPECIES_MAX;
+
+  private static final Class<? extends FloatVector> WIDE_TYPE =
+      WIDE.vectorType().asSubclass(FloatVector.class);
+  private static final int WIDE_LANES = WIDE.length();
+
+  private static final Class<? extends FloatVector> TYPE =
+      S.vectorType().asSubclass(FloatVector.class);
+
   private FloatVectors() {}
+
+  static FloatVector exact(FloatVector vector) {
+    return TYPE.cast(vector);
+  }
+
+  static FloatVector load(float[] values, int at) {
+    return exact(fromArray(S, values, at));
+  }
+
+  static FloatVector splat(float value) {
+    return exact(broadcast(S, value));
+  }
 
   static float dot(float[] matrix, int at, float[] vector) {
     FloatVector even = zero(S);
     FloatVector odd = zero(S);
     int p = 0;
     for (; p <= vector.length - 2 * LANES; p += 2 * LANES) {
-      even = fromArray(S, matrix, at + p).fma(fromArray(S, vector, p), even);
-      odd = fromArray(S, matrix, at + p + LANES).fma(fromArray(S, vector, p + LANES), odd);
+      even = load(matrix, at + p).fma(load(vector, p), even);
+      odd = load(matrix, at + p + LANES).fma(load(vector, p + LANES), odd);
     }
-    float sum = even.add(odd).reduceLanes(VectorOperators.ADD);
+    float sum = exact(even).add(odd).reduceLanes(VectorOperators.ADD);
     for (; p < vector.length; p++) {
       sum += matrix[at + p] * vector[p];
     }
@@ -50,78 +78,105 @@ final class FloatVectors {
     FloatVector sc = zero(S);
     FloatVector sd = zero(S);
     for (int p = 0; p < vector.length; p += LANES) {
-      FloatVector v = fromArray(S, vector, p);
-      sa = fromArray(S, matrix, a + p).fma(v, sa);
-      sb = fromArray(S, matrix, b + p).fma(v, sb);
-      sc = fromArray(S, matrix, c + p).fma(v, sc);
-      sd = fromArray(S, matrix, d + p).fma(v, sd);
+      FloatVector v = load(vector, p);
+      sa = load(matrix, a + p).fma(v, sa);
+      sb = load(matrix, b + p).fma(v, sb);
+      sc = load(matrix, c + p).fma(v, sc);
+      sd = load(matrix, d + p).fma(v, sd);
     }
-    FloatVector fa = broadcast(S, sa.reduceLanes(VectorOperators.ADD) * weights[k]);
+    FloatVector fa = splat(exact(sa).reduceLanes(VectorOperators.ADD) * weights[k]);
     FloatVector fb =
-        broadcast(S, sb.reduceLanes(VectorOperators.ADD) * (k + 1 <= last ? weights[k + 1] : 0));
+        splat(exact(sb).reduceLanes(VectorOperators.ADD) * (k + 1 <= last ? weights[k + 1] : 0));
     FloatVector fc =
-        broadcast(S, sc.reduceLanes(VectorOperators.ADD) * (k + 2 <= last ? weights[k + 2] : 0));
+        splat(exact(sc).reduceLanes(VectorOperators.ADD) * (k + 2 <= last ? weights[k + 2] : 0));
     FloatVector fd =
-        broadcast(S, sd.reduceLanes(VectorOperators.ADD) * (k + 3 <= last ? weights[k + 3] : 0));
+        splat(exact(sd).reduceLanes(VectorOperators.ADD) * (k + 3 <= last ? weights[k + 3] : 0));
     for (int p = 0; p < vector.length; p += LANES) {
-      FloatVector sum = fromArray(S, matrix, a + p).fma(fa, fromArray(S, into, p));
-      sum = fromArray(S, matrix, b + p).fma(fb, sum);
-      sum = fromArray(S, matrix, c + p).fma(fc, sum);
-      fromArray(S, matrix, d + p).fma(fd, sum).intoArray(into, p);
+      FloatVector sum = load(matrix, a + p).fma(fa, load(into, p));
+      sum = load(matrix, b + p).fma(fb, sum);
+      sum = load(matrix, c + p).fma(fc, sum);
+      load(matrix, d + p).fma(fd, sum).intoArray(into, p);
     }
   }
 
   /** Sets the sums, which are as long as a row of the matrix, keeping them in registers. */
   static void combine(int[] rows, double[] x, int from, int to, float[] matrix, float[] sums) {
     int p = 0;
-    for (; p <= sums.length - 8 * LANES; p += 8 * LANES) {
+    for (; p <= sums.length - 8 * WIDE_LANES; p += 8 * WIDE_LANES) {
       eight(rows, x, from, to, matrix, p, sums);
     }
-    for (; p < sums.length; p += LANES) {
+    for (; p <= sums.length - 4 * WIDE_LANES; p += 4 * WIDE_LANES) {
+      four(rows, x, from, to, matrix, p, sums);
+    }
+    for (; p < sums.length; p += WIDE_LANES) {
       one(rows, x, from, to, matrix, p, sums);
     }
   }
 
+  private static FloatVector wide(FloatVector wide) {
+    return WIDE_TYPE.cast(wide);
+  }
+
   private static void eight(
       int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
-    FloatVector s0 = zero(S);
-    FloatVector s1 = zero(S);
-    FloatVector s2 = zero(S);
-    FloatVector s3 = zero(S);
-    FloatVector s4 = zero(S);
-    FloatVector s5 = zero(S);
-    FloatVector s6 = zero(S);
-    FloatVector s7 = zero(S);
+    FloatVector s0 = zero(WIDE);
+    FloatVector s1 = zero(WIDE);
+    FloatVector s2 = zero(WIDE);
+    FloatVector s3 = zero(WIDE);
+    FloatVector s4 = zero(WIDE);
+    FloatVector s5 = zero(WIDE);
+    FloatVector s6 = zero(WIDE);
+    FloatVector s7 = zero(WIDE);
     for (int k = from; k < to; k++) {
-      FloatVector factor = broadcast(S, (float) x[k]);
+      FloatVector factor = wide(broadcast(WIDE, (float) x[k]));
       int at = rows[k] * sums.length + p;
-      s7 = factor.fma(fromArray(S, matrix, at + 7 * LANES), s7);
-      s6 = factor.fma(fromArray(S, matrix, at + 6 * LANES), s6);
-      s5 = factor.fma(fromArray(S, matrix, at + 5 * LANES), s5);
-      s4 = factor.fma(fromArray(S, matrix, at + 4 * LANES), s4);
-      s3 = factor.fma(fromArray(S, matrix, at + 3 * LANES), s3);
-      s2 = factor.fma(fromArray(S, matrix, at + 2 * LANES), s2);
-      s1 = factor.fma(fromArray(S, matrix, at + LANES), s1);
-      s0 = factor.fma(fromArray(S, matrix, at), s0);
+      s7 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 7 * WIDE_LANES), s7);
+      s6 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 6 * WIDE_LANES), s6);
+      s5 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 5 * WIDE_LANES), s5);
+      s4 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 4 * WIDE_LANES), s4);
+      s3 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 3 * WIDE_LANES), s3);
+      s2 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 2 * WIDE_LANES), s2);
+      s1 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + WIDE_LANES), s1);
+      s0 = factor.lanewise(FMA, fromArray(WIDE, matrix, at), s0);
     }
-    s0.intoArray(sums, p);
-    s1.intoArray(sums, p + LANES);
-    s2.intoArray(sums, p + 2 * LANES);
-    s3.intoArray(sums, p + 3 * LANES);
-    s4.intoArray(sums, p + 4 * LANES);
-    s5.intoArray(sums, p + 5 * LANES);
-    s6.intoArray(sums, p + 6 * LANES);
-    s7.intoArray(sums, p + 7 * LANES);
+    wide(s0).intoArray(sums, p);
+    wide(s1).intoArray(sums, p + WIDE_LANES);
+    wide(s2).intoArray(sums, p + 2 * WIDE_LANES);
+    wide(s3).intoArray(sums, p + 3 * WIDE_LANES);
+    wide(s4).intoArray(sums, p + 4 * WIDE_LANES);
+    wide(s5).intoArray(sums, p + 5 * WIDE_LANES);
+    wide(s6).intoArray(sums, p + 6 * WIDE_LANES);
+    wide(s7).intoArray(sums, p + 7 * WIDE_LANES);
+  }
+
+  private static void four(
+      int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
+    FloatVector s0 = zero(WIDE);
+    FloatVector s1 = zero(WIDE);
+    FloatVector s2 = zero(WIDE);
+    FloatVector s3 = zero(WIDE);
+    for (int k = from; k < to; k++) {
+      FloatVector factor = wide(broadcast(WIDE, (float) x[k]));
+      int at = rows[k] * sums.length + p;
+      s3 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 3 * WIDE_LANES), s3);
+      s2 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 2 * WIDE_LANES), s2);
+      s1 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + WIDE_LANES), s1);
+      s0 = factor.lanewise(FMA, fromArray(WIDE, matrix, at), s0);
+    }
+    wide(s0).intoArray(sums, p);
+    wide(s1).intoArray(sums, p + WIDE_LANES);
+    wide(s2).intoArray(sums, p + 2 * WIDE_LANES);
+    wide(s3).intoArray(sums, p + 3 * WIDE_LANES);
   }
 
   private static void one(
       int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
-    FloatVector s0 = zero(S);
+    FloatVector s0 = zero(WIDE);
     for (int k = from; k < to; k++) {
-      FloatVector factor = broadcast(S, (float) x[k]);
+      FloatVector factor = wide(broadcast(WIDE, (float) x[k]));
       int at = rows[k] * sums.length + p;
-      s0 = factor.fma(fromArray(S, matrix, at), s0);
+      s0 = factor.lanewise(FMA, fromArray(WIDE, matrix, at), s0);
     }
-    s0.intoArray(sums, p);
+    wide(s0).intoArray(sums, p);
   }
 }

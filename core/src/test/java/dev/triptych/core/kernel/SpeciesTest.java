@@ -11,15 +11,21 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** A loop that breaks these rules is several times slower after a fit of another model. */
 class SpeciesTest {
-  /** With two, a fit of one model makes later fits of another several times slower. */
   @ParameterizedTest
-  @ValueSource(strings = {"FloatVector", "DoubleVector"})
-  void oneClassChoosesTheSpeciesOfAllLoops(String type) throws IOException {
+  @ValueSource(
+      strings = {
+        "FloatVector.SPECIES_",
+        "DoubleVector.SPECIES_",
+        "FloatVector.fromArray",
+        "FloatVector.broadcast"
+      })
+  void oneClassChoosesTheSpeciesOfAllLoops(String member) throws IOException {
     List<Path> choosing = new ArrayList<>();
     try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        if (Files.readString(file).contains(type + ".SPECIES_")) {
+        if (Files.readString(file).contains(member)) {
           choosing.add(file.getFileName());
         }
       }
