@@ -1,5 +1,6 @@
 package dev.triptych.core.kernel;
 
+import dev.triptych.core.data.Prefetch;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.netlib.util.intW;
@@ -42,6 +43,9 @@ public final class NormalEquations {
     int vectorized = Kernels.vectorized(length);
     for (int from = 0; from < rows.count; from += GramTile.ROWS) {
       int to = Math.min(rows.count, from + GramTile.ROWS);
+      if (vectorized > 0) {
+        Prefetch.matrixRows(source, rows.offsets, from, to, vectorized);
+      }
       for (int f = 0; f < vectorized; f += VectorKernels.LANES) {
         VectorKernels.gather(source, rows, from, to, f, this);
       }
