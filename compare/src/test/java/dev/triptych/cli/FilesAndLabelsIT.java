@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.triptych.testing.Sampled;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -218,6 +219,7 @@ class FilesAndLabelsIT {
   @CsvSource(
       delimiter = '|',
       value = {"label,x|%d,%d.5|softmax", "''|%d 1:%d|softmax", "''|%d 1:%d|mlp --layers 1,4,3"})
+  @Sampled({1, 3})
   void onlyClassesThatOccurredArePredicted(String header, String layout, String problem)
       throws IOException {
     write("f", header, 90, i -> layout.formatted(1 + i % 3, i % 3 - 1));
@@ -242,6 +244,7 @@ class FilesAndLabelsIT {
 
   @ParameterizedTest
   @CsvSource({"'', --mode sync", "',stars', --lambda 0.1", "',stars', --init-scale 0.1"})
+  @Sampled({1, 3})
   void theSavedRecommenderKnowsTheHeldOutPairs(String third, String options) throws IOException {
     // A hundred users have a single pair each.
     write(

@@ -10,6 +10,7 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.ReadOptions;
 import dev.triptych.spark.read.ReadOptions.DateOrder;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -220,6 +221,7 @@ class ColumnRemediesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"yyyyMMdd'T'HHmmss", "yyyyMMdd", "yyyyMMddHHmm", "Unix"})
+  @Sampled({1, 4})
   void compactDatesAndUnixTimesEqualIsoDates(String pattern) throws IOException {
     IntFunction<String> date =
         i ->
