@@ -59,18 +59,6 @@ public final class Prefetch {
     consume(bits);
   }
 
-  /**
-   * Loads the ends and the middle of the rows of a matrix that start at {@code offsets[from..to)}.
-   */
-  public static void matrixRows(double[] matrix, int[] offsets, int from, int to, int length) {
-    long bits = 0;
-    for (int e = from; e < to; e++) {
-      int at = offsets[e];
-      bits += bits(matrix[at]) + bits(matrix[at + length / 2]) + bits(matrix[at + length - 1]);
-    }
-    consume(bits);
-  }
-
   /** Loads the entries of row {@code rowOf[i]} of source {@code sourceOf[i]}, for one tile. */
   static void entries(List<ExampleBlock> sources, int[] sourceOf, int[] rowOf, int from) {
     long bits = 0;

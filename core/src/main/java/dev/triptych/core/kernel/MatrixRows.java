@@ -11,6 +11,8 @@ public final class MatrixRows {
   public double[] first = {};
   public double[] second = {};
   int count;
+  // Keeps the JIT compiler from removing the reads of a prefetch.
+  long prefetched;
 
   /** Makes room for this many rows, which the caller then writes. */
   public void resize(int numRows) {
@@ -24,6 +26,18 @@ public final class MatrixRows {
 
   public int count() {
     return count;
+  }
+
+  /** Loads the ends and the middle of some rows, in a loop whose cache misses overlap. */
+  void prefetch(double[] matrix, int from, int to, int length) {
+    long bits = 0;
+    for (int e = from; e < to; e++) {
+      int at = offsets[e];
+      bits +=
+          Double.doubleToRawLongBits(
+              matrix[at] + matrix[at + length / 2] + matrix[at + length - 1]);
+    }
+    prefetched = bits;
   }
 
   /** Adds first · vector + second · (its row of the weights) to each row of the gradient. */

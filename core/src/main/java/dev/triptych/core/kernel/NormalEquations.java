@@ -1,6 +1,5 @@
 package dev.triptych.core.kernel;
 
-import dev.triptych.core.data.Prefetch;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.netlib.util.intW;
@@ -44,7 +43,7 @@ public final class NormalEquations {
     for (int from = 0; from < rows.count; from += GramTile.ROWS) {
       int to = Math.min(rows.count, from + GramTile.ROWS);
       if (vectorized > 0) {
-        Prefetch.matrixRows(source, rows.offsets, from, to, vectorized);
+        rows.prefetch(source, from, to, vectorized);
       }
       for (int f = 0; f < vectorized; f += VectorKernels.LANES) {
         VectorKernels.gather(source, rows, from, to, f, this);
