@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.spark.MapOutputTrackerMaster;
+import org.apache.spark.ShuffleStatus;
 import org.apache.spark.SparkEnv;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,9 +25,11 @@ class RatingsLoaderIT {
 
     data.blocks().unpersist(true);
     MapOutputTrackerMaster outputs = (MapOutputTrackerMaster) SparkEnv.get().mapOutputTracker();
-    for (Object shuffle : CollectionConverters.asJava(outputs.shuffleStatuses().keySet())) {
-      outputs.unregisterAllMapAndMergeOutput((Integer) shuffle);
+    // Not by ID, because Spark's cleaner can remove an earlier test's shuffle at any time.
+    for (ShuffleStatus shuffle : CollectionConverters.asJava(outputs.shuffleStatuses()).values()) {
+      shuffle.removeOutputsByFilter(executor -> true);
     }
+    outputs.incrementEpoch();
 
     assertThat(data.blocks().collect()).usingRecursiveComparison().isEqualTo(before);
   }
