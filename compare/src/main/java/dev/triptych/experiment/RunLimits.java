@@ -91,6 +91,8 @@ final class RunLimits {
   private int snapshots(Budget asked) {
     if (experiment.settings().isSet(Keys.SNAPSHOTS)) {
       return asked.snapshots();
+    } else if (!experiment.compares() && !experiment.settings().isSet(Keys.EPOCHS)) {
+      return Budget.MIN_SNAPSHOTS; // As an estimator's fit.
     }
     boolean isCostly =
         isLarge && (!experiment.compares() || experiment.isRace() || experiment.budget() != null);

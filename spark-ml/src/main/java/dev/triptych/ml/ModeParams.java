@@ -1,5 +1,6 @@
 package dev.triptych.ml;
 
+import dev.triptych.core.training.Budget;
 import dev.triptych.ml.settings.Keys;
 import java.util.List;
 import org.apache.spark.ml.param.BooleanParam;
@@ -27,7 +28,7 @@ public interface ModeParams<E> extends Params {
     estimator.setDefault(estimator.seed(), (long) estimator.getClass().getName().hashCode());
     estimator.setDefault(estimator.consistency(), "asp");
     estimator.setDefault(estimator.deployment(), "auto");
-    estimator.setDefault(estimator.tracePoints(), 4);
+    estimator.setDefault(estimator.tracePoints(), Budget.MIN_SNAPSHOTS);
   }
 
   /** MLlib's param of that name, as every estimator here has it. */

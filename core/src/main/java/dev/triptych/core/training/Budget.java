@@ -26,6 +26,9 @@ public record Budget(
     double firstStop)
     implements Serializable {
 
+  /** The fewest trace points that a run aims at, and the default of a fit. */
+  public static final int MIN_SNAPSHOTS = 4;
+
   static final double EPOCHS_BETWEEN_STOPS = 0.5;
 
   /** When a run is validated. */
@@ -59,7 +62,7 @@ public record Budget(
   public Budget {
     check(epochs > 0 && !Double.isInfinite(epochs), "epochs must be positive, got %s", epochs);
     check(target == null || Double.isFinite(target), "target must be a number, got %s", target);
-    check(snapshots >= 4, "at least 4 snapshots, got %s", snapshots);
+    check(snapshots >= MIN_SNAPSHOTS, "at least %s snapshots, got %s", MIN_SNAPSHOTS, snapshots);
   }
 
   /** All epochs, whatever F is and however long they take. */

@@ -1,13 +1,14 @@
 package dev.triptych.gossip.train;
 
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.core.training.SnapshotSchedule;
 import java.io.Serializable;
 
 /**
  * When the nodes of a segment copy their weights. Every node's own objective is evaluated less
- * often than that of the mean, since it takes N evaluations; and never where N weight vectors are
- * too many to bring to the driver.
+ * often than that of the mean, since it takes N evaluations; and never for the shortest trace, or
+ * where N weight vectors are too many to bring to the driver.
  *
  * @param interval updates from one snapshot to the next, at first
  * @param maxKept snapshots that a node keeps
@@ -31,6 +32,7 @@ record SnapshotPlan(long interval, int maxKept, long curveInterval, long last)
     long interval = run.snapshotInterval(first, total);
     int maxKept = run.maxSnapshots(numValues);
     return run.numWorkers() > MOST_CURVES
+            || run.snapshots() == Budget.MIN_SNAPSHOTS
             || numValues * Double.BYTES * CURVE_POINTS > MAX_CURVE_BYTES
         ? new SnapshotPlan(
             first == 0 ? surviving(interval, maxKept, end) : interval, maxKept, 0, -1)

@@ -1,5 +1,6 @@
 package dev.triptych.ml.settings;
 
+import dev.triptych.core.training.Budget;
 import static dev.triptych.core.InvalidInputException.require;
 import static dev.triptych.ml.settings.Architecture.ASYNC;
 import static dev.triptych.ml.settings.Architecture.GOSSIP;
@@ -172,12 +173,12 @@ public final class Keys {
               "timeout in seconds (> 0) for waits between workers; if not set, three times spark.network.timeout");
 
   public static final Key<Integer> SNAPSHOTS =
-      key(Setting.SNAPSHOTS, atLeast(4))
+      key(Setting.SNAPSHOTS, atLeast(Budget.MIN_SNAPSHOTS))
           .withDefault(60)
           .as(Role.COMPARISON)
           .withOption(
               "K",
-              "Approximate number of trace points (default: 60; 10 in repeated runs and on large data).")
+              "Approximate number of trace points (default: 4 for a whole fit without --epochs; otherwise 60, or 10 in repeated runs and on large data).")
           .withParam(
               "tracePoints",
               "number of trace points (>= 4, by default 4) in async and gossip modes; each costs an evaluation of the objective after training");
