@@ -34,7 +34,6 @@ SUITE = {
     "wide": ["snapml", *MODES],
     "ratings": ["native", *MODES],
     "plays": ["implicit", *MODES],
-    "plays-128": ["implicit", "sync"],
 }
 PEERS = ["native", "implicit", "pytorch", "sklearn", "snapml", "glum", "biases", "constant"]
 
@@ -60,7 +59,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     names = ", ".join([*ESTIMATORS, *PEERS, report.SCAN])
     parser.add_argument("solvers", nargs="*", help=f"{names}; default: a peer, all modes and the scan")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="of the data and of the fit")
-    parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="fits all combinations")
+    parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="all combinations; null unsets")
     parser.add_argument("--runs", type=int, default=0, help="further rounds of all solvers, whose medians count")
     parser.add_argument("--target", type=float, help="prints the training seconds to this validation loss")
     parser.add_argument("--trace", action="store_true", help="prints the training seconds to each validation loss")
@@ -81,7 +80,10 @@ def _value(text: str) -> Any:
 
 def _grid(params: list[str]) -> list[dict[str, Any]]:
     choices = {name: map(_value, values.split(",")) for name, _, values in (each.partition("=") for each in params)}
-    return [dict(zip(choices, values)) for values in itertools.product(*choices.values())]
+    return [
+        {name: value for name, value in zip(choices, values) if value is not None}
+        for values in itertools.product(*choices.values())
+    ]
 
 
 def _estimator(problem: problems.Problem, solver: str, params: dict[str, Any], seed: int) -> Any:

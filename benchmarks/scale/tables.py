@@ -1,4 +1,4 @@
-"""Runs the measurements behind docs/internals/benchmarks.md, which take about ten hours on two 2 GHz cores."""
+"""Runs the measurements behind docs/internals/benchmarks.md."""
 
 from __future__ import annotations
 
@@ -12,68 +12,12 @@ import solvers
 MODES = "sync async gossip"
 HOSTS = "benchmark-scale hosts"
 PINNED = f"{HOSTS} --hosts 2 --slots 1 --pin"
-# The commands of each section of the page.
-SECTIONS = {
-    "jobs": [
-        "benchmark-scale jobs flights glosses movies fashion --seeds 61",
-        "benchmark-scale jobs flights glosses movies fashion --solvers mllib sync --seeds 61 62 63",
-    ],
-    "words": [
-        f"benchmark-scale words dictionary {MODES} mllib --seeds 81 82 83",
-        "benchmark-scale words dictionary gensim:maxIter=3 sync --fits 2 --seeds 81 82 83",
-        *(
-            f"benchmark-scale words dictionary {mode}:epochs=1.5,numReplicas={count}"
-            " --master local[16] --heap 16g --seeds 71 72 73"
-            for mode in MODES.split()
-            for count in (4, 16)
-        ),
-        *(f"benchmark-scale words dictionary {MODES} --copies 10 --hosts {count} --seeds 81 82 83" for count in (1, 2)),
-        "benchmark-scale words dictionary sync --copies 10 --heap 1g --seeds 61 62 63",
-        "benchmark-scale words dictionary async --copies 10 --heap 2g --seeds 61 62 63",
-        "benchmark-scale words dictionary gossip --copies 10 --heap 2500m --seeds 61 62 63",
-        f"benchmark-scale words movies gensim {MODES} --seeds 61 62 63",
-    ],
-    "large-jobs": ["benchmark-scale jobs flights glosses --solvers mllib sync --copies 10 --seeds 61"],
-    "nonnegative": [
-        (
-            "benchmark-scale held-out movielens sync --seeds 61 --runs 5"
-            " --param rank=30 --param regParam=0.1 --param nonnegative=false,true,false,true"
-        )
-    ],
-    "native": ["benchmark-scale held-out all --seeds 31 --runs 3"],
-    "pairs": [
-        "benchmark-scale held-out pairs native sync --seeds 71 72 73 --runs 7",
-        "benchmark-scale held-out many-pairs native sync gossip --seeds 71 72 73 --runs 1",
-    ],
-    "high-rank": ["benchmark-scale held-out plays-128 implicit async gossip --seeds 31"],
-    "other": [
-        f"benchmark-scale held-out movielens biases {MODES} --seeds 31 32 33",
-        f"benchmark-scale held-out text {MODES} --seeds 31 32 33 --param validationFraction=0.1",
-    ],
-    "many-features": [
-        f"benchmark-scale held-out {problem} async --runs 1 --master local-cluster[2,1,4096]"
-        " --param deployment=executors --param numWorkers=2 --param numServers=2"
-        " --conf spark.plugins=dev.triptych.async.plugin.TriptychPlugin"
-        for problem in ("rare-pairs", "many-rare-pairs")
-    ],
-    "hosts": [f"{HOSTS} {problem} {MODES} mllib --seeds 41" for problem in ("ratings", "digits")]
-    + [f"{HOSTS} pairs {MODES} --seeds 41 --runs 1"],
-    "hosts-regression": [f"{HOSTS} {problem} sync mllib --seeds 41 --runs 1" for problem in ("amounts", "claims")],
-    "two-hosts": [  # The first seed warms the executors up.
-        f"{HOSTS} {problem} {MODES} --hosts {hosts} --slots 1 --pin --param maxIter=3 --seeds 70 71 72 73"
-        for problem in ("many-pairs", "many-digits")
-        for hosts in (1, 2)
-    ],
-    "many-users": [
-        f"{HOSTS} {problem} sync mllib --slots 2 --driver-memory 640m --seeds 51"
-        for problem in ("many-plays", "many-ratings --param maxIter=3")
-    ],
-    "advice": [f"{HOSTS} ratings --slots 2 --seeds 41 --compare 7m"],
+# The commands of each section with times, which the page takes from one run.
+TIMED = {
     "slow-fits": [
         *(
-            f"{PINNED} {problem} async --seeds 7 --runs 3{replicas}{slow}"
+            f"{PINNED} {problem} async --seeds 7 --runs 3 --param numReplicas=null,2{slow}"
             for problem in ("pairs", "digits", "ratings")
-            for replicas in ("", " --param numReplicas=2")
             for slow in ("", " --slow-host 5 --slow-first", " --slow-host 5")
         ),
         *(
@@ -81,12 +25,49 @@ SECTIONS = {
             for problem in ("many-pairs", "many-digits --param maxIter=3")
         ),
     ],
+    "native": [
+        "benchmark-scale held-out all --seeds 31 --runs 3",
+        f"benchmark-scale held-out many-pairs native {MODES} scan --seeds 31 --runs 2",
+        f"benchmark-scale held-out plays-128 implicit {MODES} --seeds 31",
+    ],
+    "jobs": ["benchmark-scale jobs flights glosses movies fashion --seeds 61"],
+    "words": [f"benchmark-scale words dictionary {MODES} mllib gensim:maxIter=3 --seeds 81"],
+    "two-hosts": [
+        f"{HOSTS} {problem} {MODES} --hosts {hosts} --slots 1 --pin --param maxIter=3 --seeds 70 --runs 2"
+        for problem in ("many-pairs", "many-digits")
+        for hosts in (1, 2)
+    ],
+    "incremental": [f"benchmark-scale incremental {MODES} warm-start vw --seed 2"],
+}
+# Of these, the page reports only what does not depend on the machine's speed. Together they take hours.
+SECTIONS = TIMED | {
+    "many-words": [
+        "benchmark-scale words dictionary sync:epochs=1.5,numReplicas=16 --master local[16] --heap 16g --seeds 71",
+        "benchmark-scale words dictionary sync --copies 10 --heap 1g --seeds 61",
+        "benchmark-scale words dictionary async --copies 10 --heap 2g --seeds 61",
+        "benchmark-scale words dictionary gossip --copies 10 --heap 2500m --seeds 61",
+        f"benchmark-scale words movies gensim {MODES} --seeds 61 62 63",
+    ],
+    "other": [
+        f"benchmark-scale held-out movielens biases {MODES} --seeds 31 32 33",
+        f"benchmark-scale held-out text {MODES} --seeds 31 32 33 --param validationFraction=0.1",
+    ],
+    "hosts": [
+        *(f"{HOSTS} {problem} {MODES} mllib --seeds 41" for problem in ("ratings", "digits")),
+        f"{HOSTS} pairs {MODES} --seeds 41",
+        *(f"{HOSTS} {problem} sync mllib --seeds 41" for problem in ("amounts", "claims")),
+    ],
+    "many-users": [
+        f"{HOSTS} {problem} sync mllib --slots 2 --driver-memory 640m --seeds 51"
+        for problem in ("many-plays", "many-ratings --param maxIter=3")
+    ],
+    "advice": [f"{HOSTS} ratings --slots 2 --seeds 41 --compare 7m"],
     "modes": ["benchmark-advice modes"],
     "simulation": ["benchmark-advice scaling", "benchmark-advice simulation"],
     "slow-host": ["benchmark-advice stragglers"],
     "parallelism": ["benchmark-advice parallelism"],
     "large": [f"benchmark-scale held-out large {MODES} --heap 1g"],
-    "incremental": [f"benchmark-scale incremental {MODES} refit warm-start vw --seed 2"],
+    "refit": ["benchmark-scale incremental refit --seed 2"],
     "estimators": ["benchmark Estimators 1 phishing mushrooms a9a"],
     "logs": ["benchmark-advice logs --logs lastfm.csv steam.csv movielens.csv"],
     "top-lists": ["benchmark-advice top-lists"],
@@ -111,8 +92,8 @@ def _run(command: str, home: Path, output: Path) -> bool:
 def main(arguments: list[str], home: Path) -> int:
     """Goes on after a failed command, such as one that needs root, and then returns 1."""
     parser = argparse.ArgumentParser("benchmark-scale tables", description=__doc__)
-    parser.add_argument("sections", nargs="*", help=f"{', '.join(SECTIONS)}; all by default")
-    sections = parser.parse_args(arguments).sections or list(SECTIONS)
+    parser.add_argument("sections", nargs="*", help=f"{', '.join(SECTIONS)}; by default {', '.join(TIMED)}")
+    sections = parser.parse_args(arguments).sections or list(TIMED)
     for unknown in set(sections) - set(SECTIONS):
         parser.error(f"expected sections among {', '.join(SECTIONS)}, got {unknown}")
     folder, status = home / "target" / "scale" / "tables", 0
