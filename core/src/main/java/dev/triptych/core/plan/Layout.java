@@ -161,7 +161,12 @@ public record Layout(
    * the executors, and each needs its rows there.
    */
   public boolean isShareable() {
-    return replicas == null || replicas.areOnEveryExecutor();
+    return !leavesExecutorsIdle();
+  }
+
+  /** Returns true if some executors have no replica. */
+  public boolean leavesExecutorsIdle() {
+    return replicas != null && !replicas.areOnEveryExecutor();
   }
 
   /** Gives each core of the replicas a share of the rows. */

@@ -10,7 +10,6 @@ import dev.triptych.async.train.AsyncSettings.WeightsSink;
 import dev.triptych.core.Setting;
 import dev.triptych.core.SettingMessage;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.stealing.WorkScheduler;
 import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.ProgressListener;
@@ -57,11 +56,8 @@ final class ServedRun extends ShardedRun implements AutoCloseable {
             run,
             slots -> isSparse ? WorkerGroup.ofCompact(data, slots) : WorkerGroup.of(data, slots));
     checkpointer = new Checkpointer(objective, data, settings, servers);
-    Replicas replicas = data.summary().layout().replicas();
-    moves =
-        replicas != null && !replicas.areOnEveryExecutor() && hasUnblockedReplicas()
-            ? new ReplicaMoves(data, replicas)
-            : null;
+    boolean mayMove = data.summary().layout().leavesExecutorsIdle() && hasUnblockedReplicas();
+    moves = mayMove ? new ReplicaMoves(data) : null;
   }
 
   @Override

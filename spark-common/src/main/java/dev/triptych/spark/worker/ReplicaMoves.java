@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.spark.SparkContext;
@@ -43,9 +44,9 @@ public final class ReplicaMoves {
   private record Move(int replica, String from, String to) {}
 
   /** Follows the planned replicas, which are the workers of this data. */
-  public ReplicaMoves(TrainingData data, Replicas replicas) {
+  public ReplicaMoves(TrainingData data) {
     this.data = data;
-    this.replicas = replicas;
+    this.replicas = Objects.requireNonNull(data.summary().layout().replicas());
     this.spark = data.blocks().context();
     this.slowdowns = new Slowdown[data.numWorkers()];
     Arrays.setAll(slowdowns, replica -> new Slowdown());
