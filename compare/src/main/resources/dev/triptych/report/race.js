@@ -6,6 +6,9 @@ const races = verdict.contests.filter((contest) => !verdict.recommendation || co
 /** The share of the way from the start to the optimum that is left. */
 const left = (objective) => (objective - way.end) / (way.start - way.end);
 
+/** A diverging run must not flatten the other curves. */
+const MAX_OVERSHOOT = 10;
+
 const RACE_AXES = [
   { key: "seconds", title: "Time", name: "training time (s)", of: (entry) => entry.seconds },
   { key: "epochs", title: "Passes", name: "passes over the data", of: (entry) => entry.passes },
@@ -80,14 +83,14 @@ function heldOutRange(entries) {
 }
 
 function raceYAxis(contest) {
-  const axisLabel = { formatter: raceQuantity.words, showMinLabel: false, showMaxLabel: isObjective() };
+  const axisLabel = { formatter: raceQuantity.words, showMinLabel: false, showMaxLabel: false };
   const lowest = isObjective() && isRanked() && left(ranking.value) > 0 ? Math.min(0.02, left(ranking.value) / 5) : 3e-4;
   // A stale gradient's harm shows only beside the values before it.
   const before = arrivals(contest.entries).flatMap((mark) => contest.entries.flatMap(racePoints).filter((point) => point.updates < 1.3 * mark.updates).map((point) => left(point.objective)));
   const marks = alike(contest).map((entry) => raceMark(entry, raceAxis)).filter(Boolean).map(({ value }) => value[1]).concat(before).map((y) => y / 1.5);
-  // The mean of nodes that disagree can be worse than the start.
-  const apart = alike(contest).filter((entry) => entry.disagrees).flatMap(racePoints).map((point) => 10 ** Math.ceil(Math.log10(left(point.objective))));
-  return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: Math.max(1, ...apart) } : heldOutRange(alike(contest))) };
+  // Long first steps overshoot, and the mean of nodes that disagree can stay far worse than the start.
+  const peaks = alike(contest).flatMap((entry) => racePoints(entry).map((point) => Math.min(left(point.objective), entry.disagrees ? Infinity : MAX_OVERSHOOT)));
+  return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: 1.1 * Math.max(1, ...peaks) } : heldOutRange(alike(contest))) };
 }
 
 const racePhases = (contest) => extraPhases(contest.entries.map((entry) => runs[entry.run])).filter((phase) => phase !== "best-weights");
