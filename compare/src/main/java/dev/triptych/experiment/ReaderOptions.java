@@ -43,7 +43,8 @@ public final class ReaderOptions {
       arity = "0..1",
       fallbackValue = "true",
       paramLabel = "true|false",
-      description = "Whether quoted CSV fields contain line breaks (default: detected).")
+      description =
+          "Whether quoted CSV fields contain line breaks (default: detected in the first megabyte).")
   @Nullable Boolean multiline;
 
   @Option(
