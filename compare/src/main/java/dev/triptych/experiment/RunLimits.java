@@ -91,7 +91,7 @@ final class RunLimits {
   private int snapshots(Budget asked) {
     if (experiment.settings().isSet(Keys.SNAPSHOTS)) {
       return asked.snapshots();
-    } else if (!experiment.compares() && !experiment.settings().isSet(Keys.EPOCHS)) {
+    } else if (!experiment.compares() && experiment.epochs() == null && !experiment.hasTarget()) {
       return Budget.MIN_SNAPSHOTS; // As an estimator's fit.
     }
     boolean isCostly =

@@ -218,6 +218,20 @@ class CommandsIT {
 
   @Tag("slow")
   @Test
+  void aDefaultFitEvaluatesFewPointsAndNoSingleNode() throws IOException {
+    Path out = folder.resolve("fit");
+    CommandLineRun run =
+        CommandLineRun.of("train", "--mode", "gossip", "--data", DATA, "--out", out.toString());
+    assertThat(run.status()).as(run.err()).isZero();
+
+    JsonNode trace =
+        new ObjectMapper().readTree(out.resolve("runs.json").toFile()).at("/runs/0/trace");
+    assertThat(trace.findValuesAsText("phase")).filteredOn("main"::equals).hasSizeBetween(4, 6);
+    assertThat(trace.findValues("nodeObjectives")).isEmpty();
+  }
+
+  @Tag("slow")
+  @Test
   void gradientDescentGoesDownAtEveryStep() throws IOException {
     Path out = compare("gd", "--modes", "sync", "--sync-algorithm", "gd", "--epochs", "15");
     double before = Double.POSITIVE_INFINITY;

@@ -164,7 +164,7 @@ class TrainingPlanIT {
         "--data src/test/resources/released/e6d4b57c/raw.csv --intercept --resume " + saved;
     JsonNode refinement = train("gossip", arguments);
     FileUtils.deleteDirectory(saved.resolve("refinement").toFile());
-    JsonNode main = train("gossip", arguments + " --no-refinement");
+    JsonNode main = train("gossip", arguments + " --no-refinement --snapshots 60");
 
     assertThat(phases(refinement)).containsExactly("refinement");
     assertThat(refinement.get("finalObjective").asDouble()).isCloseTo(0.4350113196, within(1e-9));

@@ -1,6 +1,5 @@
 package dev.triptych.ml.settings;
 
-import dev.triptych.core.training.Budget;
 import static dev.triptych.core.InvalidInputException.require;
 import static dev.triptych.ml.settings.Architecture.ASYNC;
 import static dev.triptych.ml.settings.Architecture.GOSSIP;
@@ -27,6 +26,7 @@ import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.Optimizers;
 import dev.triptych.core.optimizer.StepSize;
 import dev.triptych.core.plan.ReplicaPlan;
+import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.RunSettings;
 import dev.triptych.gossip.algorithm.GossipAlgorithms;
 import dev.triptych.gossip.mixing.MixingRules;
@@ -178,7 +178,7 @@ public final class Keys {
           .as(Role.COMPARISON)
           .withOption(
               "K",
-              "Approximate number of trace points (default: 4 for a whole fit without --epochs; otherwise 60, or 10 in repeated runs and on large data).")
+              "Approximate number of trace points (default: 4 for a whole fit without --epochs or --target; otherwise 60, or 10 in repeated runs and on large data).")
           .withParam(
               "tracePoints",
               "number of trace points (>= 4, by default 4) in async and gossip modes; each costs an evaluation of the objective after training");
