@@ -12,8 +12,8 @@ enum ProgressOutput {
   TERMINAL("\r\033[?7l%s\033[K\033[?7h\r", "\r\033[K"),
   /** The kernel forwards the JVM's standard error. */
   JUPYTER("\r%-100s\r", "\r" + " ".repeat(100) + "\r"),
-  /** Shows what follows the last carriage return; a later {@code %html} must begin a line. */
-  ZEPPELIN("\r%s", "\r\n"),
+  /** Overwrites as Jupyter does, but a later {@code %html} must begin a line. */
+  ZEPPELIN("\r%-100s", "\r" + " ".repeat(100) + "\n"),
   LOG("", ""),
   /** Only the log at INFO. */
   OFF("", "");

@@ -9,6 +9,7 @@ import dev.triptych.core.training.TracePoint;
 import dev.triptych.spark.ProgressListener;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
 class ProgressDisplayTest {
@@ -73,6 +74,26 @@ class ProgressDisplayTest {
     ProgressDisplay display = display(ProgressOutput.OFF);
     display.progressed(1, 10);
     assertThat(tick(display, 100)).isEmpty();
+  }
+
+  @Test
+  void zeppelinShowsNothingOfALongerLineOrOfAFinishedFit() {
+    ProgressDisplay display = display(ProgressOutput.ZEPPELIN);
+    display.begin("the longest of all phases");
+    String paragraph = tick(display, 5);
+    display.begin("training");
+    paragraph += tick(display, 6);
+    assertThat(asInZeppelin(paragraph)).isEqualTo("fit: training, 6 s");
+
+    display.close();
+    assertThat(asInZeppelin(paragraph + tick(display, 7))).isEmpty();
+  }
+
+  /** A carriage return erases nothing: later text only covers what came before. */
+  private static String asInZeppelin(String line) {
+    return Arrays.stream(line.replace("\n", "").split("\r"))
+        .reduce("", (old, next) -> next + old.substring(Math.min(old.length(), next.length())))
+        .strip();
   }
 
   @Test
