@@ -18,6 +18,8 @@ import org.apache.hadoop.fs.permission.FsPermission;
 final class UmaskFileSystem extends LocalFileSystem {
   private static final String IMPLEMENTATION = "fs.file.impl";
   private static final String DRIVER_UMASK = "triptych.umask";
+  // S3A buffers uploads in local files, and by default looks for classes only beside its own.
+  private static final String S3A_ISOLATION = "fs.s3a.classloader.isolation";
   private static final int USUAL_UMASK = FsPermission.DEFAULT_UMASK;
 
   UmaskFileSystem() {
@@ -34,6 +36,8 @@ final class UmaskFileSystem extends LocalFileSystem {
         UmaskFileSystem.class.getName(),
         IMPLEMENTATION + ".disable.cache",
         "true",
+        S3A_ISOLATION,
+        "false",
         DRIVER_UMASK,
         Integer.toString(ThisProcess.UMASK));
   }
