@@ -1,6 +1,8 @@
 package dev.triptych.async.train;
 
 import dev.triptych.async.client.DriverClient;
+import dev.triptych.async.client.ParameterServerException;
+import dev.triptych.async.protocol.Answer.Reason;
 import dev.triptych.async.protocol.Answer.SnapshotSummary;
 import dev.triptych.async.protocol.Request;
 import dev.triptych.async.protocol.ShardStatus;
@@ -8,6 +10,7 @@ import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Snapshot;
 import dev.triptych.spark.evaluate.Validator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the servers' snapshots on the driver while the workers go on, so that a run is one
@@ -62,23 +65,38 @@ final class LiveValidation {
   void catchUp(List<ShardStatus> shards) throws InterruptedException {
     long examples = shards.stream().mapToLong(ShardStatus::numExamples).min().orElseThrow();
     while (!isOver && examples >= due) {
-      SnapshotSummary kept =
-          client.keepAndList(0, 0).stream()
-              .filter(snapshot -> snapshot.numExamples() >= due)
-              .findFirst()
-              .orElse(null);
+      SnapshotSummary kept = firstDue();
       if (kept == null) {
         return; // Running shards need not have a version in common.
       }
-      check(kept);
+      double[] weights;
+      try {
+        weights = client.weights(kept.version());
+      } catch (ParameterServerException e) {
+        if (e.reason() == Reason.INVALID && !isKept(kept.version())) {
+          continue; // A running shard has thinned its snapshots since it listed them.
+        }
+        throw e;
+      }
+      check(kept, weights);
       client.tell(new Request.MoveBudget(budget()), "moving the budget");
       client.tell(
           new Request.DropSnapshots(kept.version(), validator.bestUpdates()), "dropping snapshots");
     }
   }
 
-  private void check(SnapshotSummary kept) throws InterruptedException {
-    double[] weights = client.weights(kept.version());
+  private @Nullable SnapshotSummary firstDue() throws InterruptedException {
+    return client.keepAndList(0, 0).stream()
+        .filter(snapshot -> snapshot.numExamples() >= due)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private boolean isKept(long version) throws InterruptedException {
+    return client.keepAndList(version, 0).stream().anyMatch(kept -> kept.version() == version);
+  }
+
+  private void check(SnapshotSummary kept, double[] weights) {
     due = checkAfter(kept.numExamples());
     isOver =
         checked.check(
