@@ -84,7 +84,7 @@ class FittedDefaultsIT {
     "linear, false, 5",
     "huber, false, 6",
     "softmax, true, 7",
-    "'mlp --layers 5,3,2', true, 8"
+    "'mlp --layers 6,3,2', true, 8"
   })
   @Sampled(3)
   void noUnitChangesAPrediction(String problem, boolean hasClasses, long seed) throws IOException {

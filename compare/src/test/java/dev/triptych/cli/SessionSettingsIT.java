@@ -245,9 +245,12 @@ class SessionSettingsIT {
   private static void train(Dataset<Row> table) throws IOException {
     table.createOrReplaceTempView("people");
     Path out = Files.createTempDirectory(folder, "train").resolve("out");
-    String[] arguments = {
-      "train", "--data", "table:people", "--problem", "linear", "--epochs", "1", "--out", out + ""
-    };
+    String command = "train --data table:people --problem linear --epochs 1 --out " + out;
+    // The production profile sets these for the JVM, and a command applies the JVM's settings.
+    for (String key : List.of("spark.sql.ansi.enabled", "spark.sql.caseSensitive")) {
+      command += " --conf " + key + "=" + table.sparkSession().conf().get(key);
+    }
+    String[] arguments = command.split(" ");
     StringWriter text = new StringWriter();
     PrintWriter writer = new PrintWriter(text, true);
     int status = table.sparkSession().withActive(() -> Triptych.run(arguments, writer, writer));
