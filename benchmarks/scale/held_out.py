@@ -59,7 +59,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     names = ", ".join([*ESTIMATORS, *PEERS, report.SCAN])
     parser.add_argument("solvers", nargs="*", help=f"{names}; default: a peer, all modes and the scan")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="of the data and of the fit")
-    parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="all combinations; null unsets")
+    parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="a grid; null unsets")
     parser.add_argument("--runs", type=int, default=0, help="further rounds of all solvers, whose medians count")
     parser.add_argument("--target", type=float, help="prints the training seconds to this validation loss")
     parser.add_argument("--trace", action="store_true", help="prints the training seconds to each validation loss")
