@@ -112,6 +112,7 @@ class StandaloneServersIT {
   }
 
   @Test
+  @Tag("extended")
   void aServerThatIsStartedAgainGoesOnWithTheShardsItLeft() throws Exception {
     String[] snapshots = {"--snapshot-dir", folder.resolve("shards").toString()};
     try (ServerProcess before = ServerProcess.start(snapshots);

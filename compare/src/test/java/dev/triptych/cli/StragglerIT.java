@@ -90,6 +90,7 @@ class StragglerIT {
   /** Each worker has several blocks over its own features. */
   @Test
   @Tag("cluster")
+  @Tag("extended")
   void blocksMoveBetweenExecutorsAndTheirTrafficIsMeasured() throws IOException {
     Path out = folder.resolve("out");
     try (SparkSession spark =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.regression.LinearRegression;
 import dev.triptych.testing.LoggedWarnings;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -91,6 +92,7 @@ class ManyReplicasIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
+  @Sampled(2)
   void rareFeaturesReachTheOptimumWithoutRefinement(String mode) {
     Dataset<Row> rows = rareFeatures();
 

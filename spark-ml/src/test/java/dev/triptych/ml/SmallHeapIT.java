@@ -28,6 +28,7 @@ class SmallHeapIT {
   }
 
   @Test
+  @Tag("extended")
   void aTinyRidgeFitsFarFewerRowsThanFeatures() throws Exception {
     run(TinyRidge.class);
   }

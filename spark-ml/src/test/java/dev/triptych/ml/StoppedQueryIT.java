@@ -5,6 +5,7 @@ import static org.assertj.core.api.InstanceOfAssertFactories.THROWABLE;
 import static org.awaitility.Awaitility.await;
 
 import dev.triptych.ml.classification.LogisticRegression;
+import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,6 +33,7 @@ class StoppedQueryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Sampled(2)
   void theQueryEndsWithoutAnErrorAndLearnsTheBatchAfterARestart(String mode, @TempDir Path folder)
       throws Exception {
     Set<Thread> before = trainingThreads();
@@ -53,6 +55,7 @@ class StoppedQueryIT {
   /** Stopping cancels the jobs first, so the fit can fail before its thread is interrupted. */
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
+  @Sampled({1, 3})
   void aCancellationReachesSparkUnwrapped(String mode, @TempDir Path folder) throws Exception {
     StreamingQuery query = startTraining(folder, learner(mode, 1e6, folder));
 

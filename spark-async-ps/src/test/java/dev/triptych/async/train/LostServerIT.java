@@ -72,6 +72,7 @@ class LostServerIT {
   }
 
   @Test
+  @Tag("extended")
   void aPauseOfBothAPrimaryAndItsBackupLosesNothing() {
     List<ExampleBlock> blocks = Problems.logistic(WORKERS, 200);
     RunSettings run =

@@ -33,6 +33,7 @@ class TransfersIT {
   private static final Duration WAIT = Duration.ofSeconds(90);
 
   @Test
+  @Tag("extended")
   void aCopyIsReadLocallyAndDoesNotPreventTheMigrationOfItsOriginal() throws IOException {
     Map<String, String> conf = new HashMap<>(Decommissions.CONF);
     conf.put("spark.locality.wait", "90s");

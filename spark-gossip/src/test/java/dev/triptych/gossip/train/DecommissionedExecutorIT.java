@@ -45,6 +45,7 @@ class DecommissionedExecutorIT {
 
   @Test
   @Tag("cluster")
+  @Tag("extended")
   void anExecutorThatRefusesBlocksLosesNothing(@TempDir Path folder) throws Exception {
     GossipSettings settings = GossipProblems.on(rounds(4), "ring", "gradient-tracking");
     TrainingRun undisturbed =

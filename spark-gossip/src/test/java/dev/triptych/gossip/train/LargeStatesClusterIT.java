@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("cluster")
 class LargeStatesClusterIT {
   @Test
+  @Tag("extended")
   void runResumesExactlyAndSurvivesAnExecutorLostBetweenSegments(@TempDir Path folder) {
     WideProblem problem = new WideProblem(4, 140_000, 4);
     TrainingRun local = problem.train(SparkSessions.localContext(), problem.inOneSegment());

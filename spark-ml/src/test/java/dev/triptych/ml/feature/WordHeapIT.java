@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.testing.JavaProcess;
+import dev.triptych.testing.Sampled;
 import java.io.IOException;
 import java.time.Duration;
 import org.apache.spark.ml.feature.Word2VecModel;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WordHeapIT {
   @ParameterizedTest
   @ValueSource(strings = {"vocabulary", "rare-tokens"})
+  @Sampled(1)
   void aSmallHeapGivesAModelOrARefusal(String corpus) throws InterruptedException {
     try (JavaProcess process =
         JavaProcess.of("word-heap", WordHeapIT.class.getName())
