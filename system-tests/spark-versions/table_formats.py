@@ -73,7 +73,8 @@ spark.stop()
 for name, (path, part) in tables.items():
     model, scores = folder / f"{name}-model", folder / f"{name}.csv"
     test = ("--holdout", 0.25) if name == "Delta" else ("--test", path)
-    printed = run(0, "train", "--problem", "linear", "--lambda", 0, "--data", path, *test, "--out", model)
+    options = ("--problem", "linear", "--lambda", 0, "--numeric-columns", "x")  # x looks like a row number.
+    printed = run(0, "train", *options, "--data", path, *test, "--out", model)
     assert f"{name} table" in printed, printed
     if name != "Delta":
         assert json.loads((model / "runs.json").read_text())["data"]["rows"] == len(LIVE)

@@ -43,7 +43,8 @@ class RealCauseIT {
 
   @Test
   void latency() throws IOException {
-    try (ServerProcess server = ServerProcess.start();
+    // A client looks up a local server's secret by its port, which the proxy hides.
+    try (ServerProcess server = ServerProcess.start("--conf", "spark.authenticate=false");
         DelayingProxy link = new DelayingProxy(server.place().port(), Duration.ofMillis(20))) {
       assertThat(
               reason(
