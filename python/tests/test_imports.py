@@ -84,7 +84,7 @@ def test_unknown_name_is_reported_as_written(name):
 
 def test_modules_are_imported_on_demand():
     run_in_new_process("""
-import inspect, sys, pyspark.ml
+import inspect, sys, pyspark.ml.functions
 before = set(sys.modules)
 import triptych.ml.param.shared
 from triptych.ml import *
