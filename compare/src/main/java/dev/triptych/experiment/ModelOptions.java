@@ -177,6 +177,10 @@ final class ModelOptions {
     return name.equals(NETWORK) ? layers[1] : hasFactors() ? factors + 1 : 1;
   }
 
+  long numHiddenWeights() {
+    return name.equals(NETWORK) ? MultilayerPerceptron.numHiddenWeights(layers) : 0;
+  }
+
   /** Estimates the cost of a stored value, relative to a linear model. */
   double costPerValue() {
     return costPerValue(name.equals(NETWORK) ? layers[1] : hasFactors() ? factors : 1);

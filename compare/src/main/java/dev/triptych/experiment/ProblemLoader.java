@@ -158,7 +158,9 @@ record ProblemLoader(
             ? null
             : ClassWeights.parse(spec.classWeights, spec.labelKind(), classes);
     int width = spec.weightsPerFeature();
-    Layout layout = rows.layout(request, width, !experiment.stragglers().isNone(), numSlots);
+    Layout layout =
+        rows.layout(
+            request, width, spec.numHiddenWeights(), !experiment.stragglers().isNone(), numSlots);
     DataSummary.Statistics wanted = request.statistics((long) rows.numFeatures() * width);
     TrainingData loaded = rows.load(layout, weights == null ? wanted : DataSummary.Statistics.NONE);
     BlockTransform weighing = weights == null ? block -> block : weights.weighing(loaded);

@@ -16,6 +16,7 @@ import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
 import dev.triptych.core.plan.Sharding;
@@ -378,7 +379,12 @@ public final class DatasetRows implements LearnerBatch {
             columns == null ? seen.numFeatures() : columns.length,
             columns != null);
     return rows.assign(
-        rows.layout(request, model.parametersPerFeature(), false, spark().defaultParallelism()),
+        rows.layout(
+            request,
+            model.parametersPerFeature(),
+            ModelFamily.of(model).numHiddenWeights(),
+            false,
+            spark().defaultParallelism()),
         new DataProfile(seen.labels(), seen.features()));
   }
 

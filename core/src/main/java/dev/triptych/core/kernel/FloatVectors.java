@@ -10,8 +10,8 @@ import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
 /**
- * The vectorized loops of {@link FloatMatrix}, and the vectors of all float32 loops; loaded only
- * where the Vector API is.
+ * The vectorized loops of {@link FloatMatrix} and {@link RoundedProduct}, and the vectors of all
+ * float32 loops; loaded only where the Vector API is.
  *
  * <p>Call methods only on a vector whose class the JIT compiler knows: the result of an operation,
  * {@link #load}, {@link #splat} or {@link #exact}. Otherwise it relies on type profiles that both
@@ -19,7 +19,8 @@ import jdk.incubator.vector.VectorSpecies;
  */
 final class FloatVectors {
   /**
-   * The species of all float32 loops but {@link #combine}. Short rows could not fill a wider one.
+   * The species of all float32 loops but {@link #combine} and {@link #multiply}. Short rows could
+   * not fill a wider one.
    */
   static final VectorSpecies<Float> S =
       FloatVector.SPECIES_MAX.length() > FloatVector.SPECIES_256.length()
@@ -33,6 +34,8 @@ final class FloatVectors {
   private static final Class<? extends FloatVector> WIDE_TYPE =
       WIDE.vectorType().asSubclass(FloatVector.class);
   private static final int WIDE_LANES = WIDE.length();
+
+  static final int TILE_COLUMNS = 2 * WIDE_LANES;
 
   private static final Class<? extends FloatVector> TYPE =
       S.vectorType().asSubclass(FloatVector.class);
@@ -167,6 +170,43 @@ final class FloatVectors {
     wide(s1).intoArray(sums, p + WIDE_LANES);
     wide(s2).intoArray(sums, p + 2 * WIDE_LANES);
     wide(s3).intoArray(sums, p + 3 * WIDE_LANES);
+  }
+
+  /** Sets a tile of a {@link RoundedProduct} from two strips with so many rows. */
+  static void multiply(float[] left, int leftAt, float[] right, int length, float[] tile) {
+    FloatVector a0 = zero(WIDE);
+    FloatVector a1 = zero(WIDE);
+    FloatVector b0 = zero(WIDE);
+    FloatVector b1 = zero(WIDE);
+    FloatVector c0 = zero(WIDE);
+    FloatVector c1 = zero(WIDE);
+    FloatVector d0 = zero(WIDE);
+    FloatVector d1 = zero(WIDE);
+    for (int k = 0; k < length; k++) {
+      FloatVector first = wide(fromArray(WIDE, right, k * TILE_COLUMNS));
+      FloatVector second = wide(fromArray(WIDE, right, k * TILE_COLUMNS + WIDE_LANES));
+      int at = leftAt + k * RoundedProduct.TILE_ROWS;
+      FloatVector factor = wide(broadcast(WIDE, left[at]));
+      a0 = factor.lanewise(FMA, first, a0);
+      a1 = factor.lanewise(FMA, second, a1);
+      factor = wide(broadcast(WIDE, left[at + 1]));
+      b0 = factor.lanewise(FMA, first, b0);
+      b1 = factor.lanewise(FMA, second, b1);
+      factor = wide(broadcast(WIDE, left[at + 2]));
+      c0 = factor.lanewise(FMA, first, c0);
+      c1 = factor.lanewise(FMA, second, c1);
+      factor = wide(broadcast(WIDE, left[at + 3]));
+      d0 = factor.lanewise(FMA, first, d0);
+      d1 = factor.lanewise(FMA, second, d1);
+    }
+    wide(a0).intoArray(tile, 0);
+    wide(a1).intoArray(tile, WIDE_LANES);
+    wide(b0).intoArray(tile, 2 * WIDE_LANES);
+    wide(b1).intoArray(tile, 3 * WIDE_LANES);
+    wide(c0).intoArray(tile, 4 * WIDE_LANES);
+    wide(c1).intoArray(tile, 5 * WIDE_LANES);
+    wide(d0).intoArray(tile, 6 * WIDE_LANES);
+    wide(d1).intoArray(tile, 7 * WIDE_LANES);
   }
 
   private static void one(

@@ -43,6 +43,7 @@ public record Layout(
   /**
    * What reading the input has shown.
    *
+   * @param numHiddenWeights see {@link ModelFamily#numHiddenWeights}
    * @param needsExactShares whether stragglers or a non-IID partitioning depend on who has each row
    * @param cacheBytes of all rows
    */
@@ -52,6 +53,7 @@ public record Layout(
       int numFeatures,
       long numStored,
       int weightsPerFeature,
+      long numHiddenWeights,
       boolean needsExactShares,
       long cacheBytes,
       TouchedFeatures touched) {
@@ -61,13 +63,14 @@ public record Layout(
         int numFeatures,
         long numStored,
         int weightsPerFeature,
-        boolean needsExactShares) {
+        long numHiddenWeights) {
       this(
           rowsPerPartition,
           numFeatures,
           numStored,
           weightsPerFeature,
-          needsExactShares,
+          numHiddenWeights,
+          false,
           Integer.BYTES * numStored,
           TouchedFeatures.UNKNOWN);
     }
@@ -78,6 +81,7 @@ public record Layout(
           numFeatures,
           numStored,
           weightsPerFeature,
+          numHiddenWeights,
           needsExactShares,
           cacheBytes,
           counted);
@@ -140,7 +144,7 @@ public record Layout(
                 data.numFeatures(),
                 data.numStored(),
                 replicas.costs().width(),
-                false),
+                replicas.costs().numHiddenWeights()),
             cluster);
   }
 
@@ -238,7 +242,9 @@ public record Layout(
           Math.max(minimum, Math.min(slots, WORKERS_OF_FEW_ROWS)),
           "too few rows for one per task slot");
     }
-    double work = (double) input.numStored() * input.weightsPerFeature();
+    double work =
+        (double) input.numStored() * input.weightsPerFeature()
+            + (double) input.numRows() * (double) input.numHiddenWeights();
     if (minimum == 0
         && request.method().family() == Method.Family.LBFGS
         && CostModel.isShortPass(work, resources)) {

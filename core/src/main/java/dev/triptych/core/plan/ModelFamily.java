@@ -190,6 +190,11 @@ public interface ModelFamily {
     return null;
   }
 
+  /** Returns the weights that every row uses and no feature owns, apart from intercepts. */
+  default long numHiddenWeights() {
+    return 0;
+  }
+
   /** Returns the latent factors of a feature, or 0. */
   default int numFactors() {
     return 0;

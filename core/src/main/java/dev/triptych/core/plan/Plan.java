@@ -132,7 +132,7 @@ public record Plan(
         : 1;
   }
 
-  /** Returns true if the first layer of a network computes mini-batch gradients in float32. */
+  /** Returns true if a network computes mini-batch gradients in float32. */
   boolean isSinglePrecision() {
     FlexibleSteps own = family().steps(safeguards);
     return own != null

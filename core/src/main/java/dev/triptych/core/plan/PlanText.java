@@ -106,8 +106,8 @@ final class PlanText {
     if (plan.isSinglePrecision()) {
       add(
           "Precision",
-          "float32 for the first layer's products",
-          "mini-batches are noisier than its rounding");
+          "float32 for the layers' products",
+          "mini-batches are noisier than their rounding");
     }
   }
 

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Estimates the time of an epoch of replicas, from which their number, cores, mini-batch and
  * exchanges follow. Times are in nanoseconds on one core of a current server.
  *
+ * @param numHiddenWeights see {@link ModelFamily#numHiddenWeights}
  * @param perValue the gradient of one stored value
  * @param perPart what each core adds to a step, whatever its share of the mini-batch
  * @param cacheBytes of all rows
@@ -23,6 +24,7 @@ public record ReplicaCosts(
     long numStored,
     int numFeatures,
     int width,
+    long numHiddenWeights,
     double perValue,
     double perPart,
     Resources resources,
@@ -34,6 +36,9 @@ public record ReplicaCosts(
 
   /** Rounding, summing or copying one weight. */
   private static final double PER_WEIGHT = 1.5;
+
+  /** A row's three products with one hidden weight, and its share of the activations. */
+  private static final double PER_HIDDEN_WEIGHT = 0.25;
 
   /** The round trips of an exchange. */
   private static final double LATENCY = 2e6;
@@ -81,8 +86,12 @@ public record ReplicaCosts(
         input.numStored(),
         input.numFeatures(),
         width,
+        input.numHiddenWeights(),
         width == 1 ? 8 : 40 + width / 5.0,
-        BARRIERS + (isDense ? PER_WEIGHT * input.numFeatures() * width : 0),
+        BARRIERS
+            + PER_WEIGHT
+                * ((isDense ? (double) input.numFeatures() * width : 0)
+                    + (double) input.numHiddenWeights()),
         resources,
         input.cacheBytes(),
         !isDense,
@@ -96,6 +105,7 @@ public record ReplicaCosts(
         numStored,
         numFeatures,
         width,
+        numHiddenWeights,
         perValue,
         perPart,
         cluster,
@@ -113,11 +123,12 @@ public record ReplicaCosts(
   }
 
   double numWeights() {
-    return (double) numFeatures * width;
+    return (double) numFeatures * width + (double) numHiddenWeights;
   }
 
   private double perRow() {
-    return perValue * (double) Math.max(1, numStored) / (double) numRows;
+    return perValue * (double) Math.max(1, numStored) / (double) numRows
+        + PER_HIDDEN_WEIGHT * (double) numHiddenWeights;
   }
 
   /** Returns the cores that a replica can keep busy and has the memory for; at least one. */

@@ -42,6 +42,7 @@ public record Replicas(
             sample.numFeatures(),
             Math.round((double) sample.numStored() / share),
             model.parametersPerFeature(),
+            ModelFamily.of(model).numHiddenWeights(),
             false,
             Math.round((double) sample.layout().cacheBytes() / share),
             TouchedFeatures.UNKNOWN);

@@ -270,7 +270,11 @@ record WorkerPlan(
             : 2.0 * Double.BYTES * work.numWeights();
     Layout.Input input =
         new Layout.Input(
-            new long[] {data.numRows()}, data.numFeatures(), data.numStored(), width, false);
+            new long[] {data.numRows()},
+            data.numFeatures(),
+            data.numStored(),
+            width,
+            work.family().numHiddenWeights());
     return ReplicaCosts.of(request, input, resources)
         .spreadsServers(count, 1, (double) data.numRows() / count / rows, bytes);
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.triptych.core.kernel.RoundedProduct.Matrix;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -142,6 +143,39 @@ class KernelsTest {
     new AdaGradKernel(new double[19], sums, new double[19], 1, 0, 0.5, 0).apply(gradient, 0, 19, 0);
 
     assertThat(sums).isEqualTo(Arrays.stream(gradient).map(g -> g == 0 ? 8 : 5).toArray());
+  }
+
+  @Test
+  void aRoundedProductOfAnyShapeHasFiveDigits() {
+    RoundedProduct product = new RoundedProduct();
+    for (int trial = 0; trial < 200; trial++) {
+      int m = 1 + random.nextInt(11);
+      int n = 1 + random.nextInt(70);
+      int length = 1 + random.nextInt(20);
+      double[] a = numbers(1 + m * length);
+      double[] b = numbers(2 + length * n);
+      boolean isTransposed = random.nextBoolean();
+      double[] actual = numbers(m * n + 5);
+      double[] expected = actual.clone();
+      for (int i = 0; i < m; i++) {
+        for (int k = 0; k < length; k++) {
+          for (int j = 0; j < n; j++) {
+            expected[3 + i * n + j] +=
+                isTransposed
+                    ? a[1 + k * m + i] * b[2 + j * length + k]
+                    : a[1 + i * length + k] * b[2 + k * n + j];
+          }
+        }
+      }
+
+      product.add(
+          isTransposed ? new Matrix(a, 1, length, m).transposed() : new Matrix(a, 1, m, length),
+          isTransposed ? new Matrix(b, 2, n, length).transposed() : new Matrix(b, 2, length, n),
+          actual,
+          3);
+
+      assertThat(actual).containsExactly(expected, within(1e-5));
+    }
   }
 
   @ParameterizedTest

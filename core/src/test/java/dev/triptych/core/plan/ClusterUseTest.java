@@ -3,6 +3,7 @@ package dev.triptych.core.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import dev.triptych.core.family.mlp.MultilayerPerceptron;
 import dev.triptych.core.plan.ReplicaCosts.TouchedFeatures;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How many executors a factorization machine gets. */
+/** How many executors a model gets. */
 class ClusterUseTest {
   private static Replicas replicas(Method.Family mode, Layout.Input rows, double gigabits) {
     return Planner.layout(
@@ -26,6 +27,7 @@ class ClusterUseTest {
         numFeatures,
         39 * count,
         9,
+        0,
         false,
         39 * count * bytesPerValue,
         TouchedFeatures.UNKNOWN);
@@ -53,6 +55,19 @@ class ClusterUseTest {
     assertThat(count.reason()).isEqualTo("the rows need the memory of 5 executors");
     assertThat(replicas(mode, rows(1_000_000_000, 1 << 21, 12), 0.001).count().value())
         .isEqualTo(25);
+  }
+
+  @Test
+  void theHiddenLayersOfANetworkOnFewFeaturesOccupyCoresAndExecutors() {
+    long numHidden = MultilayerPerceptron.numHiddenWeights(new int[] {8, 512, 512, 10});
+    Layout.Input small = new Layout.Input(new long[] {50_000}, 8, 400_000, 512, numHidden);
+    Layout.Input large = new Layout.Input(new long[] {1_000_000}, 8, 8_000_000, 512, numHidden);
+    Request request = Scenario.wideMachine(Method.Family.LBFGS).request();
+
+    assertThat(Planner.layout(request, small, Scenario.MANY_CORES).workers().value())
+        .isGreaterThanOrEqualTo(16);
+    assertThat(replicas(Method.Family.LBFGS, large, 10).workers().value())
+        .isGreaterThanOrEqualTo(64);
   }
 
   @Test

@@ -47,7 +47,7 @@ class ExecutorSpeedsTest {
             fit.generalization(),
             new ReplicaRequest(count == null ? null : new Choice<>(count, Choice.SET), null),
             0);
-    Layout.Input rows = new Layout.Input(new long[] {numRows}, 40_000, 16 * numRows, 9, false);
+    Layout.Input rows = new Layout.Input(new long[] {numRows}, 40_000, 16 * numRows, 9, 0);
     return Planner.layout(request, rows, cluster).replicas();
   }
 

@@ -23,7 +23,15 @@ class LayoutTest {
       double share,
       boolean expected) {
     Layout.Input input =
-        new Layout.Input(new long[] {100_000}, 1000, numStored, 1, needsExactShares);
+        new Layout.Input(
+            new long[] {100_000},
+            1000,
+            numStored,
+            1,
+            0,
+            needsExactShares,
+            4 * numStored,
+            ReplicaCosts.TouchedFeatures.UNKNOWN);
     Layout layout =
         Layout.given(2, inPlace, "given")
             .withCachedInput(input, isLocal ? Scenario.LAPTOP : Scenario.CLUSTER, share);

@@ -38,7 +38,7 @@ class OneLayoutTest {
     long[] rows = new long[400];
     Arrays.fill(rows, numRows / rows.length);
     return Planner.layout(
-        request, new Layout.Input(rows, 10_000, 20 * numRows, width, false), resources);
+        request, new Layout.Input(rows, 10_000, 20 * numRows, width, 0), resources);
   }
 
   @ParameterizedTest

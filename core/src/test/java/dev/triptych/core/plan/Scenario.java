@@ -270,7 +270,7 @@ final class Scenario {
             numFeatures,
             numRows * valuesPerRow,
             model.parametersPerFeature(),
-            false);
+            ModelFamily.of(model).numHiddenWeights());
     double shareOfStorage =
         8.0 * (double) input.numStored() / (0.6 * (double) resources.driverHeapBytes());
     Layout layout = Planner.layout(request(), input, resources);

@@ -118,7 +118,7 @@ public final class Corpus implements AutoCloseable {
             Corpus::withoutLabels,
             TokenRows.MAX_LENGTH,
             false);
-    Layout.Input input = encoded.input(1, false);
+    Layout.Input input = encoded.input(1, 0, false);
     Replicas replicas =
         LinkProbe.plan(
             spark, resources, cluster -> new Sentences(model).replicas(request, input, cluster));

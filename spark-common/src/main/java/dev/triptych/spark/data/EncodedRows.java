@@ -177,8 +177,13 @@ public final class EncodedRows implements AutoCloseable {
    * jobs measure it and the messages.
    */
   public Layout layout(
-      Request request, int weightsPerFeature, boolean hasStragglers, int numSlots) {
-    Layout.Input input = input(weightsPerFeature, hasStragglers || !options.isIid());
+      Request request,
+      int weightsPerFeature,
+      long numHiddenWeights,
+      boolean hasStragglers,
+      int numSlots) {
+    Layout.Input input =
+        input(weightsPerFeature, numHiddenWeights, hasStragglers || !options.isIid());
     Resources resources = TaskSlots.resources(packed.cached.context(), numSlots, packed.speeds);
     Layout first = Planner.layout(request, input, resources);
     if (first.dependsOnNetwork()) {
@@ -191,13 +196,14 @@ public final class EncodedRows implements AutoCloseable {
   }
 
   /** Describes the rows to the planner. */
-  Layout.Input input(int weightsPerFeature, boolean needsExactShares) {
+  Layout.Input input(int weightsPerFeature, long numHiddenWeights, boolean needsExactShares) {
     InputIndex index = packed.index;
     return new Layout.Input(
         index.rowsPerPartition(),
         numFeatures(),
         index.numEntries(),
         weightsPerFeature,
+        numHiddenWeights,
         needsExactShares,
         index.numBytes(),
         TouchedFeatures.UNKNOWN);

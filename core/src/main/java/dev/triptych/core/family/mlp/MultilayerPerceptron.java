@@ -9,6 +9,7 @@ import dev.triptych.core.family.linear.Softmax;
 import dev.triptych.core.kernel.FloatMatrix;
 import dev.triptych.core.kernel.Fma;
 import dev.triptych.core.kernel.Kernels;
+import dev.triptych.core.kernel.RoundedProduct.Matrix;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
@@ -17,6 +18,7 @@ import dev.triptych.core.plan.ModelFamily;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * logistic function in four times that (Glorot, Bengio, AISTATS 2010); biases at 0.
  *
  * <p>Works through rows in chunks by matrix products: the first layer by stored entries, others
- * with BLAS or as a {@link NarrowLayer}.
+ * with BLAS, as a {@link NarrowLayer}, or in single precision.
  *
  * @param layers sizes d, h_1, …, K: features, hidden layers, classes
  */
@@ -74,6 +76,11 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
       at += layers[l];
     }
     return at;
+  }
+
+  /** Returns the size of all matrices but the first. */
+  public static long numHiddenWeights(int[] layers) {
+    return IntStream.range(2, layers.length).mapToLong(l -> (long) layers[l - 1] * layers[l]).sum();
   }
 
   private int numClasses() {
@@ -210,7 +217,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
     private final RowTile tile = buffers.tile;
     private final @Nullable NarrowLayer[] narrow = new NarrowLayer[layers.length];
 
-    // The first layer's matrix, if its products are in single precision.
+    // The first layer's matrix, if all products are in single precision.
     private final @Nullable FloatMatrix rounded;
 
     Pass(ExampleBlock block, int @Nullable [] rows, int numRows, double[] weights, boolean rounds) {
@@ -223,7 +230,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
       this.weights = weights;
       for (int l = 1; l < layers.length; l++) {
         activations[l] = buffers.array(l, Math.multiplyExact(Math.min(CHUNK, numRows), layers[l]));
-        if (l > 1 && numRows > 1 && NarrowLayer.suits(layers[l - 1], layers[l])) {
+        if (!rounds && l > 1 && numRows > 1 && NarrowLayer.suits(layers[l - 1], layers[l])) {
           narrow[l] = new NarrowLayer(weights, matrixAt(l), layers[l - 1], layers[l]);
         }
       }
@@ -248,6 +255,14 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
       return rows == null ? i : rows[i];
     }
 
+    private Matrix ofLayer(int layer, int numRows) {
+      return new Matrix(activations[layer], 0, numRows, layers[layer]);
+    }
+
+    private Matrix matrix(int layer) {
+      return new Matrix(weights, matrixAt(layer), layers[layer - 1], layers[layer]);
+    }
+
     /** Activations of the hidden layers and scores of the last, for rows start to end. */
     void forward(int start, int end) {
       int count = end - start;
@@ -265,6 +280,8 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
           } else {
             tile.addRoundedProducts(rounded, size, out);
           }
+        } else if (rounded != null) {
+          buffers.product.add(ofLayer(l - 1, count), matrix(l), out, 0);
         } else if (narrow[l] != null) {
           narrow[l].forward(activations[l - 1], count, out);
         } else {
@@ -318,7 +335,10 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
 
         double[] errors = buffers.array(0, count * before);
         Arrays.fill(errors, 0, count * before, 0);
-        if (narrow[l] != null) {
+        if (rounded != null) {
+          buffers.product.add(ofLayer(l - 1, count).transposed(), ofLayer(l, count), gradient, at);
+          buffers.product.add(ofLayer(l, count), matrix(l).transposed(), errors, 0);
+        } else if (narrow[l] != null) {
           narrow[l].backward(in, derivatives, count, gradient, errors);
         } else {
           addProduct("NT", size, before, count, derivatives, 0, in, gradient, at);

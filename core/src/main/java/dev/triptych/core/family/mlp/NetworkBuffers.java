@@ -2,6 +2,7 @@ package dev.triptych.core.family.mlp;
 
 import dev.triptych.core.data.RowTile;
 import dev.triptych.core.kernel.FloatMatrix;
+import dev.triptych.core.kernel.RoundedProduct;
 import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ final class NetworkBuffers {
 
   final RowTile tile = new RowTile();
   final FloatMatrix rounded = new FloatMatrix();
+  final RoundedProduct product = new RoundedProduct();
   private final List<double[]> arrays = new ArrayList<>();
 
   private NetworkBuffers() {}

@@ -41,6 +41,11 @@ record NetworkFamily(MultilayerPerceptron model) implements ModelFamily {
   }
 
   @Override
+  public long numHiddenWeights() {
+    return MultilayerPerceptron.numHiddenWeights(model.layers());
+  }
+
+  @Override
   public double[] constantWeights(LabelSums labels) {
     return labels.constantIntercepts(
         model.numParameters(), model.biasAt(model.layers().length - 1), 0);

@@ -86,6 +86,7 @@ public record UserRatings(ItemFactors model) implements RowKind {
             numRatings,
             model.numFeatures(),
             width,
+            0,
             40 + width * (double) width / 2,
             ReplicaCosts.BARRIERS + (isImplicit ? model.numParameters() * (width / 4.0) : 0),
             resources,

@@ -81,6 +81,7 @@ public record Sentences(SkipGram model) implements RowKind {
             input.numStored(),
             model.numFeatures(),
             width,
+            0,
             model.pairsPerToken() * (40 + 1.2 * width),
             ReplicaCosts.BARRIERS * (1 + resources.slotsPerExecutor()) / 2,
             resources,
