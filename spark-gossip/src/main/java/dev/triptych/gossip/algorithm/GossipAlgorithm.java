@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A way for nodes to train together: in rounds ({@link RoundAlgorithm}) or, without any, in pairs
- * ({@link PairwiseAveraging}).
+ * ({@link GossipAlgorithms.PairwiseAveraging}).
  */
 public interface GossipAlgorithm extends Serializable {
   /** Name on the command line. */

@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.triptych.core.InvalidInputException;
 import dev.triptych.core.Setting;
+import dev.triptych.gossip.mixing.MixingSequence;
+import dev.triptych.gossip.topology.Topology;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -73,5 +75,19 @@ public final class GossipAlgorithms {
     throw new InvalidInputException(
         "unknown gossip algorithm '%s': expected one of %s"
             .formatted(name, String.join(", ", names())));
+  }
+
+  /**
+   * AD-PSGD (Lian, Zhang, Zhang, Liu: "Asynchronous Decentralized Parallel Stochastic Gradient
+   * Descent", ICML 2018): a node computes a gradient, averages with one random neighbour meanwhile,
+   * x_i, x_j ← (x_i + x_j)/2, and applies the gradient to its own weights. There are no rounds, and
+   * a slow node holds nobody up. The package {@code pairing} has its state machine.
+   */
+  record PairwiseAveraging(String name) implements GossipAlgorithm {
+    /** None: whatever the weights on the graph, an average of two treats both alike. */
+    @Override
+    public @Nullable String obstacle(Topology topology, MixingSequence mixing) {
+      return null;
+    }
   }
 }
