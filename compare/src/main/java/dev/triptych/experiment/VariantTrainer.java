@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.metrics.QualityTarget;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.SparseWeights;
@@ -9,6 +10,8 @@ import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.MemoryPlan.LowerBound;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.Preparation;
+import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.DivergenceRule;
@@ -43,6 +46,7 @@ import org.slf4j.LoggerFactory;
 final class VariantTrainer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ExperimentRunner.class);
   private static final double DEFAULT_SLOWDOWN = 5;
+  private static final int SAMPLED_ROWS = 256;
   private static final int WARM_UP_STEPS = 6;
   private static final double WARM_UP_FULL_PASSES = 4;
 
@@ -56,6 +60,7 @@ final class VariantTrainer implements AutoCloseable {
   // Of mini-batch modes, by label, from their warm-up.
   private final Map<String, Double> secondsPerEpoch = new HashMap<>();
   private final Map<String, Training> previews = new HashMap<>();
+  private final Map<String, Boolean> collected = new HashMap<>();
   private @Nullable SparseWeights sparseWeights;
   private @Nullable QualityTarget stop;
 
@@ -221,6 +226,7 @@ final class VariantTrainer implements AutoCloseable {
       return Objects.requireNonNull(problem.training().ownSolver())
           .plan(ModeRunner.of(fit).request(), settings, fit.checkpoints(), fit.find(Keys.RESUME));
     }
+    fit = fit.with(Keys.OUTPUT, new Request.Output(!collects(variant), experiment.compares()));
     PlannedRun planned =
         session.plan(
             variant.mode() == Mode.SYNC ? inOwnFolder(fit) : fit,
@@ -262,7 +268,7 @@ final class VariantTrainer implements AutoCloseable {
 
   private ModeRunner.Backend backend(Variant variant, Budget budget, boolean keep) {
     // Saving can wait until after the timed runs, because the non-zero weights are on the driver.
-    boolean isSavedSparse = keep && experiment.savesModels() && !hasFewWeights();
+    boolean isSavedSparse = keep && experiment.savesModels() && !collects(variant);
     return new ModeRunner.Backend(
         experiment.simulated(),
         variant.isModelParallel()
@@ -295,30 +301,39 @@ final class VariantTrainer implements AutoCloseable {
   }
 
   /** Returns true if the last phases of {@code train} may need the weights on the driver. */
-  private boolean checksWeights() {
-    return !experiment.compares() && hasFewWeights();
+  private boolean checksWeights(Variant variant) {
+    return !experiment.compares() && collects(variant);
   }
 
-  private boolean hasFewWeights() {
-    return problem.objective().model().numParameters() <= Experiment.MAX_COLLECTED;
+  /** Returns true if the weights of a variant end on the driver, where they can be converted. */
+  private boolean collects(Variant variant) {
+    return collected.computeIfAbsent(
+        variant.label(),
+        label ->
+            Preparation.needsDriver(
+                experiment.request(variant),
+                problem.objective().model(),
+                () -> ExampleBlock.concat(problem.data().sample(SAMPLED_ROWS))));
   }
 
-  /** Synchronous weights come to the driver when they are few, or are saved from there. */
+  /** Synchronous weights come to the driver if it needs them, or saves them. */
   private @Nullable WeightsSink syncSink(Variant variant, boolean keep) {
     boolean isSaved = experiment.savesModels() && !variant.isModelParallel();
-    return checksWeights() || (keep && (isSaved || hasFewWeights())) ? null : WeightsSink.none();
+    return checksWeights(variant) || (keep && (isSaved || collects(variant)))
+        ? null
+        : WeightsSink.none();
   }
 
-  /** Asynchronous weights come to the driver when somebody wants them and they are few. */
+  /** Asynchronous weights come to the driver if it needs them, and somebody wants them. */
   private @Nullable WeightsSink asyncSink(Variant variant, Budget budget, boolean keep) {
     WeightsSink served = sink.servedWeights(variant.label());
-    boolean wanted = served != null || (hasFewWeights() && problem.facts().testRows() != null);
-    boolean isChecked = checksWeights() || (budget.checksTrace() && hasFewWeights());
+    boolean wanted = served != null || (collects(variant) && problem.facts().testRows() != null);
+    boolean isChecked = checksWeights(variant) || (budget.checksTrace() && collects(variant));
     if (!isChecked && (!keep || !wanted)) {
       return WeightsSink.none();
     }
     boolean isLinear = ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.LINEAR);
-    return hasFewWeights() || !isLinear ? null : served;
+    return collects(variant) || !isLinear ? null : served;
   }
 
   @Override

@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.regression.LinearRegressionModel;
 import org.apache.spark.sql.SparkSession;
@@ -183,14 +185,50 @@ class RawFeaturesIT {
   @Sampled(2)
   void modelsSavedDenseAndSparseTakeRawFeatures(int width) throws IOException {
     Path data = wideTable(width);
-    JsonNode run;
-    try (LoggedWarnings warnings = new LoggedWarnings(ExperimentRunner.class)) {
-      run = train(data, "async", "--epochs=2");
-      assertThat(warnings.lines().toString()).doesNotContain("not standardized automatically");
-    }
+    JsonNode run = train(data, "async", "--epochs=2");
 
     assertThat(savedObjective(data, "async", 1e-4))
         .isCloseTo(objective(run), withinPercentage(1e-6));
+  }
+
+  /** Each class has a word, and a row's other words and its year are noise. */
+  @Test
+@Tag("extended")
+void aYearDoesNotStallAModelThatWouldStayOnTheServers() throws IOException {
+    int numClasses = 64;
+    int numWords = 64;
+    int year = Experiment.MAX_COLLECTED / numClasses + numClasses + 1;
+    Random random = new Random(1);
+    List<String> lines = new ArrayList<>();
+    for (int first = numClasses + 1; first < year; first += numWords) {
+      int label = random.nextInt(numClasses);
+      String words =
+          IntStream.range(first, first + numWords)
+              .mapToObj(j -> j + ":0.01")
+              .collect(Collectors.joining(" "));
+      lines.add(
+          "%d %d:1 %s %d:%d".formatted(label, label + 1, words, year, 2000 + random.nextInt(20)));
+    }
+    Path data = Files.write(folder.resolve("topics.libsvm"), lines);
+    out = folder.resolve("out");
+
+    CommandLineRun result =
+        CommandLineRun.of(
+            "train",
+            "--data=" + data,
+            "--test=" + data,
+            "--problem=softmax",
+            "--intercept",
+            "--scale=none",
+            "--lambda=1e-4",
+            "--mode=async",
+            "--epochs=3",
+            "--no-weights",
+            "--master=local[2]",
+            "--out=" + out);
+
+    assertThat(result.status()).as(result.err()).isZero();
+    assertThat(result.out()).contains("accuracy 1.000");
   }
 
   @Test

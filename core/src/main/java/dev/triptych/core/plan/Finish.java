@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param triesLinear whether the {@link LinearPart} replaces a model that is not clearly better
  * @param checksByLbfgs whether a few passes, which are discarded, look for a lower objective where
  *     no refinement has converged; otherwise only the trace is examined
- * @param isBadlyScaled whether the features need a standardization that the model is too wide for
  */
 public record Finish(
     Choice<Boolean> refinement,
@@ -32,8 +31,7 @@ public record Finish(
     boolean fitsIntercept,
     boolean selectsRank,
     boolean triesLinear,
-    boolean checksByLbfgs,
-    boolean isBadlyScaled) {
+    boolean checksByLbfgs) {
 
   /** The relative decrease of the objective that the check of an unrefined run looks for. */
   public static final double MIN_GAIN = 0.005;
@@ -68,8 +66,7 @@ public record Finish(
         validation != null && !hasTrainedStart && triesLinear(safeguards, work),
         hasVectorRows
             && !request.method().isSharded()
-            && isCheckWorthwhile(request, work, resources, steps),
-        hasVectorRows && !request.method().isLbfgs() && Preparation.isOutOfReach(request, work));
+            && isCheckWorthwhile(request, work, resources, steps));
   }
 
   /** A user who sets the epochs, the optimizer or an L2 penalty gets the weights that they give. */
@@ -82,7 +79,7 @@ public record Finish(
         && request.collectsWeights(work.numWeights())
         && safeguards.smoothsSteps()
         && request.limits().epochs() == null
-        && !request.validationRequest().hasStoredRules()
+        && request.validationRequest().rules() == ValidationRequest.Rules.CURRENT
         && !work.objective().hasPenalty();
   }
 

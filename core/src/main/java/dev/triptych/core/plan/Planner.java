@@ -28,17 +28,12 @@ public final class Planner {
 
   /** Decides how to prevent overfitting. The later steps take its request. */
   public static Safeguards safeguards(Request request, Model model, long numRows, long numStored) {
-    return ModelFamily.of(model).rows().safeguards(request, model, numRows, numStored);
+    return ModelFamily.of(model).rows().safeguards(request, numRows, numStored);
   }
 
   /** Assigns the rows to workers. */
   public static Layout layout(Request request, Layout.Input input, Resources resources) {
-    long numWeights = (long) input.numFeatures() * input.weightsPerFeature();
-    return Layout.of(
-        Safeguards.of(
-            request, input.numRows(), input.numStored(), numWeights, input.numHiddenWeights()),
-        input,
-        resources);
+    return Layout.of(Safeguards.of(request, input.numRows(), input.numStored()), input, resources);
   }
 
   /**

@@ -182,12 +182,21 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
   }
 
   /**
-   * Returns true if the model is too wide to be standardized, and the sample shows that it should
-   * be.
+   * Returns true if the driver should get the weights of a run that could save them from elsewhere.
+   * A wide model stays away from it, unless its mini-batches would stall without a standardization.
+   *
+   * @param someRows only read for a wide model
    */
-  static boolean isOutOfReach(Request request, Workload work) {
-    ExampleBlock sample = work.data().sample();
-    if (sample == null || sample.numStored() == 0 || request.collectsWeights(work.numWeights())) {
+  public static boolean needsDriver(Request request, Model model, Supplier<ExampleBlock> someRows) {
+    if (request.collectsWeights(model.numParameters())) {
+      return true;
+    } else if (!request.method().family().drawsMiniBatches()
+        || request.steps().stepSize() != null
+        || request.steps().optimizer() != null) {
+      return false;
+    }
+    ExampleBlock sample = someRows.get();
+    if (sample.numStored() == 0) {
       return false;
     }
     ExampleBlock rows = sample.isDense() ? sample : CompactBlock.of(sample).rows();

@@ -2,7 +2,6 @@ package dev.triptych.core.plan;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.metrics.LabelSums;
-import dev.triptych.core.model.Model;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,13 +34,8 @@ public interface RowKind {
   }
 
   /** Decides how to prevent overfitting. */
-  default Safeguards safeguards(Request request, Model model, long numRows, long numStored) {
-    return Safeguards.of(
-        request,
-        numRows,
-        numStored,
-        model.numFeatureParameters(),
-        ModelFamily.of(model).numHiddenWeights());
+  default Safeguards safeguards(Request request, long numRows, long numStored) {
+    return Safeguards.of(request, numRows, numStored);
   }
 
   /** Turns held-out rows into those that validation scores. */

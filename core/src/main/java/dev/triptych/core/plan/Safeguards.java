@@ -27,54 +27,24 @@ public record Safeguards(
     GROUPED
   }
 
-  /** Fewer rows are too few mini-batches, unless the model can overfit them. */
-  public static final int MIN_ROWS = 1000;
+  /** Fewer rows leave too few to validate, and are fitted as they are. */
+  private static final int MIN_ROWS = 20;
 
   public static final int MIN_VALIDATION_ROWS = 100;
-
-  /** Fewer rows leave too few to validate. */
-  public static final int MIN_SPLIT_ROWS = 20;
-
-  /** With so many, the optimum's loss on other rows is about 5% above the true model's. */
-  private static final int ROWS_PER_WEIGHT = 10;
 
   /** Creates safeguards whose held-out rows ignore the labels. */
   public Safeguards(Request request, Choice<Long> heldOut, boolean isActive) {
     this(request, heldOut, isActive, Split.RANDOM, 0);
   }
 
-  /**
-   * Plans for feature vectors. A small table is fitted to its optimum only where that overfits
-   * little, or where no rows can be held out.
-   *
-   * @param numWeights without the hidden ones
-   */
-  static Safeguards of(
-      Request given, long numRows, long numStored, long numWeights, long numHiddenWeights) {
-    boolean overfits =
-        numRows >= MIN_SPLIT_ROWS && numRows < ROWS_PER_WEIGHT * (numWeights + numHiddenWeights);
-    return of(given, areNeeded(given, numRows, numWeights, overfits), numRows, numStored, 1.0 / 50);
+  /** Plans for feature vectors. */
+  static Safeguards of(Request given, long numRows, long numStored) {
+    return of(given, numRows, numStored, 1.0 / 50);
   }
 
-  /**
-   * Returns true if mini-batches beat the optimum of a flexible model.
-   *
-   * @param overfits whether the rows are few, but enough to validate
-   */
-  public static boolean areNeeded(
-      Request request, long numRows, long numWeights, boolean overfits) {
-    ValidationRequest asked = request.validationRequest();
-    Double fraction = asked.validationFraction();
-    boolean mayValidate =
-        asked.hasValidationRows() || (fraction == null ? !hasFixedEpochs(request) : fraction > 0);
-    return numRows >= MIN_ROWS
-        || (numRows >= MIN_VALIDATION_ROWS && numWeights > numRows)
-        || (overfits && mayValidate && !asked.hasStoredRules());
-  }
-
-  /** Plans for rows on which a flexible model needs safeguards, or does not. */
+  /** Plans for rows of which, beyond the first thousands, this share is held out. */
   public static Safeguards of(
-      Request given, boolean isNeeded, long numRows, long numStored, double shareOfLargeData) {
+      Request given, long numRows, long numStored, double shareOfLargeData) {
     ValidationRequest asked =
         given.limits().target() == null
             ? given.validationRequest()
@@ -82,7 +52,10 @@ public record Safeguards(
                 .validationRequest()
                 .withoutSafeguards(); // A target refers to the given objective.
     boolean isActive =
-        asked.canOverfit() && !Integer.valueOf(0).equals(asked.maxPasses()) && isNeeded;
+        asked.canOverfit()
+            && !Integer.valueOf(0).equals(asked.maxPasses())
+            && numRows >= MIN_ROWS
+            && asked.rules() != ValidationRequest.Rules.STORED_WITHOUT_SAFEGUARDS;
     Method method =
         isActive && given.method().isLbfgs() && !asked.isAlgorithmSet()
             ? new Method(Method.Family.SGD, "sync, sgd", false, 1)

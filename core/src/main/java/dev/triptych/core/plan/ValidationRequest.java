@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param isAlgorithmSet whether sync mode must keep its algorithm
  * @param maxPasses MLlib's {@code maxIter}, if it is set
  * @param target ends the run once the validation rows reach it
- * @param hasStoredRules whether the fit resumes a checkpoint whose plan left small tables
- *     unvalidated and tried no linear model
  */
 public record ValidationRequest(
     boolean canOverfit,
@@ -29,7 +27,16 @@ public record ValidationRequest(
     boolean isAlgorithmSet,
     @Nullable Integer maxPasses,
     @Nullable QualityTarget target,
-    boolean hasStoredRules) {
+    Rules rules) {
+
+  /** The rules that a fit follows. A resumed fit keeps those of its checkpoint. */
+  public enum Rules {
+    CURRENT,
+    /** No linear model is tried. */
+    STORED,
+    /** Nothing prevents overfitting. */
+    STORED_WITHOUT_SAFEGUARDS
+  }
 
   /** Creates the request of a fit under today's rules. */
   public ValidationRequest(
@@ -50,7 +57,7 @@ public record ValidationRequest(
         isAlgorithmSet,
         maxPasses,
         target,
-        false);
+        Rules.CURRENT);
   }
 
   /** Minimizes the objective as it is given, on all rows. */
@@ -68,11 +75,11 @@ public record ValidationRequest(
         isAlgorithmSet,
         maxPasses,
         target,
-        hasStoredRules);
+        rules);
   }
 
   /** Returns the request of a fit that keeps the rules of its checkpoint. */
-  public ValidationRequest withStoredRules() {
+  public ValidationRequest with(Rules stored) {
     return new ValidationRequest(
         canOverfit,
         hasValidationRows,
@@ -82,7 +89,7 @@ public record ValidationRequest(
         isAlgorithmSet,
         maxPasses,
         target,
-        true);
+        stored);
   }
 
   /** Keeps only the validation that the user asked for. */

@@ -190,10 +190,7 @@ final class Scenario {
     if (model instanceof ItemFactors items && family == Family.LBFGS) {
       RatingLoss loss = items.loss();
       long numRatings = numRows * valuesPerRow;
-      boolean hasBiases =
-          !loss.isImplicit()
-              && RatingsPlan.biases(request(), numRatings, (long) numFeatures * items.rank())
-                  .value();
+      boolean hasBiases = !loss.isImplicit() && RatingsPlan.biases(request(), numRatings).value();
       AlternatingPlan.Candidate planned =
           new AlternatingPlan.Candidate(
               hasBiases ? loss : RatingLoss.ofMllib(loss.isImplicit(), loss.alpha(), 0.1),
@@ -204,7 +201,7 @@ final class Scenario {
           .isEqualTo(RatingsPlan.Solver.ALTERNATING);
       return withUsers(
           items,
-          AlternatingPlan.of(request(), planned, numRatings, numFeatures, 10, null)
+          AlternatingPlan.of(request(), planned, numRatings, 10, null)
               .decisions(
                   numRows * valuesPerRow,
                   (int) numRows,
@@ -254,7 +251,7 @@ final class Scenario {
     Safeguards safeguards =
         model instanceof ItemFactors
             ? Planner.safeguards(request(), model, numRows, numRows * valuesPerRow)
-            : Safeguards.of(request(), numRows, numRows * valuesPerRow, model.numParameters(), 0);
+            : Safeguards.of(request(), numRows, numRows * valuesPerRow);
     if (safeguards.heldOut().value() > 0 && !(model instanceof ItemFactors)) {
       safeguards =
           safeguards.stratified(minorityShare * (double) numRows, numRows, numRows * valuesPerRow);

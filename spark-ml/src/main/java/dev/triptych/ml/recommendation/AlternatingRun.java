@@ -72,10 +72,12 @@ final class AlternatingRun implements Training {
     RatingLoss loss = ratings.loss();
     this.plan =
         AlternatingPlan.of(
-                ratings.saved.restrict(request),
+                ratings.saved.restrict(
+                    request,
+                    ratings.table.numRatings(),
+                    (long) ratings.table.numItems() * ratings.als.getRank()),
                 new AlternatingPlan.Candidate(loss, ratings.als.getRank()),
                 ratings.table.numRatings(),
-                ratings.table.numItems(),
                 ratings.als.getMaxIter(),
                 ratings.saved.ratings())
             .alsoTrying(ratings.givenLoss(), ratings.table.numRatings())

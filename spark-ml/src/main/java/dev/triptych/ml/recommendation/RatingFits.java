@@ -177,7 +177,7 @@ final class RatingFits implements AutoCloseable {
             request,
             saved,
             initial,
-            usualBiases(request, table.numRatings(), table.numItems(), initial),
+            usualBiases(request, table.numRatings(), initial),
             cache());
     releases.add(ratings::close);
     return ratings;
@@ -193,10 +193,10 @@ final class RatingFits implements AutoCloseable {
   }
 
   private Choice<Boolean> usualBiases(
-      Request request, long numRatings, int numItems, @Nullable InitialRatings initial) {
+      Request request, long numRatings, @Nullable InitialRatings initial) {
     return initial != null
         ? new Choice<>(initial.hasBiases(), "as the initial model")
-        : RatingsPlan.biases(request, numRatings, (long) numItems * als.getRank());
+        : RatingsPlan.biases(request, numRatings);
   }
 
   private Solver<ALSModel> byRating(
@@ -208,8 +208,7 @@ final class RatingFits implements AutoCloseable {
     RatingUnit unit = als.unit(ratings.min(), ratings.max(), ratings.deviation(), saved);
     InitialRatings initial = initial();
     Choice<Boolean> biases =
-        als.chooseBiases(
-            saved, data.numFeatures(), usualBiases(request, data.numRows(), items.length, initial));
+        als.chooseBiases(saved, data.numFeatures(), usualBiases(request, data.numRows(), initial));
     FactorizationMachine model =
         ratings.model(
             als.getRank(),

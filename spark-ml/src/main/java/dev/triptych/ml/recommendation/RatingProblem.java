@@ -214,7 +214,7 @@ public final class RatingProblem implements TrainingProblem.OwnSolver, AutoClose
   /** The first search runs a Spark job. New ratings alone say little about an initial model. */
   private @Nullable RatingPenalty penalty(RatingLoss given) {
     SavedRatings resumed = saved.ratings();
-    if (!RatingsPlan.choosesPenalty(given, request, table.numRatings(), numItemFactors())) {
+    if (!RatingsPlan.choosesPenalty(given, request, table.numRatings())) {
       return null;
     } else if (resumed != null || initial != null) {
       return resumed == null ? null : resumed.searched();
@@ -355,11 +355,7 @@ public final class RatingProblem implements TrainingProblem.OwnSolver, AutoClose
   private Choice<Boolean> endsOnAllRatings() {
     return keepsUsers.value() || request.method().isLbfgs()
         ? new Choice<>(false, "")
-        : RatingsPlan.endsOnAllRatings(loss(), request, table.numRatings(), numItemFactors());
-  }
-
-  private long numItemFactors() {
-    return (long) table.numItems() * als.getRank();
+        : RatingsPlan.endsOnAllRatings(loss(), request, table.numRatings());
   }
 
   ALSModel model(ItemFactors trained, float @Nullable [] users, float[] items, SparkSession spark) {

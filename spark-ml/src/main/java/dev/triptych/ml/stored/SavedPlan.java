@@ -22,6 +22,7 @@ import dev.triptych.core.plan.ReplicaRequest;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.ValidationRequest;
+import dev.triptych.core.plan.ValidationRequest.Rules;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.MergeRule;
@@ -231,10 +232,21 @@ public final class SavedPlan {
     return NumberUtils.toDouble(manifest.get(EARLIER_EPOCHS));
   }
 
-  /** Later epochs keep the objective of the earlier ones, whose rows cannot validate them. */
-  public Request restrict(Request given) {
+  /**
+   * Returns the request under the checkpoint's rules. Later epochs keep the objective of the
+   * earlier ones, whose rows cannot validate them.
+   *
+   * @param numWeights without hidden ones
+   */
+  public Request restrict(Request given, long numExamples, long numWeights) {
+    // A plan that is not robust has safeguards only at these sizes.
+    boolean hadSafeguards = numExamples >= 1000 || (numExamples >= 100 && numWeights > numExamples);
     ValidationRequest asked =
-        isRobust() ? given.validationRequest() : given.validationRequest().withStoredRules();
+        isRobust()
+            ? given.validationRequest()
+            : given
+                .validationRequest()
+                .with(hadSafeguards ? Rules.STORED : Rules.STORED_WITHOUT_SAFEGUARDS);
     return given.with(
         given.method(),
         manifest.containsKey(EARLIER_EPOCHS)

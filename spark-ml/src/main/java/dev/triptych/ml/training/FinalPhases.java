@@ -6,7 +6,6 @@ import dev.triptych.core.SettingMessage;
 import dev.triptych.core.minimizer.StopRule;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
-import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.Finish;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Request;
@@ -171,12 +170,7 @@ record FinalPhases(
   private void check(TrainingRun run, boolean isLbfgs) {
     double recent =
         run.trace().get(3 * (run.trace().size() - 1) / 4).objective() - run.finalObjective();
-    if (plan().finish().isBadlyScaled()) {
-      warnings.accept(
-          new SettingMessage(
-              "training has probably not converged: some features have large values, and models with more than %d weights are not standardized automatically; center and scale the numeric columns",
-              CostModel.MAX_COLLECTED_WEIGHTS));
-    } else if (validated != null) {
+    if (validated != null) {
       return; // A lower objective could mean a worse model.
     } else if (!plan().family().needsConvergence()) {
       return;

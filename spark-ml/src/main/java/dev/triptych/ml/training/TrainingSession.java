@@ -18,6 +18,7 @@ import dev.triptych.core.plan.Preparation;
 import dev.triptych.core.plan.Replicas;
 import dev.triptych.core.plan.Request;
 import dev.triptych.core.plan.Resources;
+import dev.triptych.core.plan.RowKind;
 import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.ValidationRequest;
 import dev.triptych.core.plan.Workload;
@@ -189,15 +190,19 @@ public final class TrainingSession implements AutoCloseable {
 
   /** Holds out rows and limits outliers. */
   private Guarded guarded(Request given, SavedPlan saved) {
-    Safeguards safeguards = safeguards(saved.restrict(given));
-    boolean hasVectors = ModelFamily.of(objective.model()).rows().hasFeaturesAndLabels();
+    TrainingData input = caches.input();
+    RowKind kind = ModelFamily.of(objective.model()).rows();
+    long numExamples = kind.hasExampleInEachValue() ? input.numStored() : input.numRows();
+    Safeguards safeguards =
+        safeguards(saved.restrict(given, numExamples, objective.model().numFeatureParameters()));
+    boolean hasVectors = kind.hasFeaturesAndLabels();
     if (safeguards.heldOut().value() > 0 && saved.mayStratify() && hasVectors) {
       safeguards =
           saved.restrict(
               safeguards.stratified(
                   caches.labels(given.rows().areShared()).minoritySize(),
-                  caches.input().numRows(),
-                  caches.input().numStored()));
+                  input.numRows(),
+                  input.numStored()));
     }
     long numHeldOut = safeguards.heldOut().value();
     boolean groups = numHeldOut > 0 && hasVectors && saved.groupsRows(caches::hasCopies);

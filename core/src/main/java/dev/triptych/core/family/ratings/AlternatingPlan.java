@@ -36,12 +36,9 @@ public record AlternatingPlan(
       Request request,
       Candidate model,
       long numRatings,
-      int numItems,
       int maxIterations,
       @Nullable SavedRatings saved) {
-    Safeguards safeguards =
-        UserRatings.safeguards(
-            request, numRatings, (long) numItems * model.rank, model.loss.isImplicit());
+    Safeguards safeguards = UserRatings.safeguards(request, numRatings, model.loss.isImplicit());
     ValidationRequest asked = request.validationRequest();
     Candidate planned = new Candidate(RatingsFamily.penalized(model.loss, safeguards), model.rank);
     boolean validatesByDefault =

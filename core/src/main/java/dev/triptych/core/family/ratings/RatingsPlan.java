@@ -161,24 +161,19 @@ public final class RatingsPlan {
             : "user factors then never travel");
   }
 
-  /**
-   * Decides, alike for all modes, whether a model of explicit ratings has biases by default.
-   *
-   * @param numWeights the item factors
-   */
-  public static Choice<Boolean> biases(Request request, long numRatings, long numWeights) {
+  /** Decides, alike for all modes, whether a model of explicit ratings has biases by default. */
+  public static Choice<Boolean> biases(Request request, long numRatings) {
     if (request.validationRequest().isPenaltySet()) {
       return new Choice<>(false, "regParam is set, so the model is MLlib's");
     }
-    return UserRatings.safeguards(request, numRatings, numWeights, false).isActive()
+    return UserRatings.safeguards(request, numRatings, false).isActive()
         ? new Choice<>(true, "they predict ratings better")
         : new Choice<>(false, "too little training to choose a penalty, so the model is MLlib's");
   }
 
   /** Returns true if the penalty of these ratings is left to the plan. */
-  public static boolean choosesPenalty(
-      RatingLoss loss, Request request, long numRatings, long numWeights) {
-    return choosesPenalty(loss, UserRatings.safeguards(request, numRatings, numWeights, false));
+  public static boolean choosesPenalty(RatingLoss loss, Request request, long numRatings) {
+    return choosesPenalty(loss, UserRatings.safeguards(request, numRatings, false));
   }
 
   static boolean choosesPenalty(RatingLoss loss, Safeguards safeguards) {
@@ -192,8 +187,8 @@ public final class RatingsPlan {
    * items have missed the held-out ratings, but grouping all ratings by item takes a shuffle.
    */
   public static Choice<Boolean> endsOnAllRatings(
-      RatingLoss loss, Request request, long numRatings, long numWeights) {
-    Choice<Long> heldOut = UserRatings.safeguards(request, numRatings, numWeights, false).heldOut();
+      RatingLoss loss, Request request, long numRatings) {
+    Choice<Long> heldOut = UserRatings.safeguards(request, numRatings, false).heldOut();
     return new Choice<>(
         RatingPenalty.isSearched(loss)
             && !request.hasExactTrace()

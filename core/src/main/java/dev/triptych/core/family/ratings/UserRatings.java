@@ -1,7 +1,6 @@
 package dev.triptych.core.family.ratings;
 
 import dev.triptych.core.metrics.LabelSums;
-import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
@@ -40,28 +39,21 @@ public record UserRatings(ItemFactors model) implements RowKind {
   }
 
   @Override
-  public Safeguards safeguards(Request request, Model same, long numUsers, long numRatings) {
-    return safeguards(request, numRatings, model.numParameters(), model.loss().isImplicit());
+  public Safeguards safeguards(Request request, long numUsers, long numRatings) {
+    return safeguards(request, numRatings, model.loss().isImplicit());
   }
 
   /** Held-out ratings take the other ratings of their users along, so they cost more. */
-  static Safeguards safeguards(
-      Request given, long numRatings, long numWeights, boolean isImplicit) {
+  static Safeguards safeguards(Request given, long numRatings, boolean isImplicit) {
+    long numRanked = Math.min(numRatings / 10, MAX_RANKED_EVENTS);
     if (isImplicit
         && given.hasExactTrace()
         && given.limits().target() == null
         && given.validationRequest().validationFraction() == null
-        && numRatings >= Safeguards.MIN_ROWS) {
-      long heldOut = Math.min(numRatings / 10, MAX_RANKED_EVENTS);
-      return new Safeguards(given, new Choice<>(heldOut, "the modes are ranked by NDCG"), false);
+        && numRanked >= Safeguards.MIN_VALIDATION_ROWS) {
+      return new Safeguards(given, new Choice<>(numRanked, "the modes are ranked by NDCG"), false);
     }
-    return Safeguards.of(
-        given,
-        Safeguards.areNeeded(
-            given, numRatings, numWeights, numRatings >= Safeguards.MIN_SPLIT_ROWS),
-        numRatings,
-        10 * numRatings,
-        1.0 / 500);
+    return Safeguards.of(given, numRatings, 10 * numRatings, 1.0 / 500);
   }
 
   /** Every held-out rating counts, and the rows with their users' other ratings have no weight. */

@@ -4,7 +4,6 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.DataSummary;
 import dev.triptych.core.plan.Layout;
@@ -49,7 +48,7 @@ public record Sentences(SkipGram model) implements RowKind {
 
   /** Only comparisons hold out sentences by default. */
   @Override
-  public Safeguards safeguards(Request given, Model same, long numRows, long numTokens) {
+  public Safeguards safeguards(Request given, long numRows, long numTokens) {
     Request request = withReplicas(given);
     ValidationRequest asked = request.validationRequest();
     boolean validates =
