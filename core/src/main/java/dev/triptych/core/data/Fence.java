@@ -54,12 +54,9 @@ public record Fence(double low, double high) implements Serializable {
     return admits(value) ? 1 : Math.pow((high - center()) / (value - center()), 2);
   }
 
-  /**
-   * Returns a harmless value in place of an outlier: the further out, the nearer to the center. At
-   * twice the fence's distance it is already among the usual values.
-   */
+  /** Returns the value itself, or in place of an outlier the center of the usual values. */
   public double damp(double value) {
-    return admits(value) ? value : center() + Math.pow(weight(value), 2) * (value - center());
+    return admits(value) ? value : center();
   }
 
   private double center() {

@@ -144,18 +144,18 @@ public class ValidationHistory {
    * Takes over weights from outside the run if their loss is the lowest, and says whether it is.
    */
   public synchronized boolean offer(double[] weights, double loss) {
-    return offer(weights, loss, bestLoss);
+    boolean isLower = loss < bestLoss;
+    if (isLower) {
+      prefer(weights, loss);
+    }
+    return isLower;
   }
 
-  /** The same if their loss is below a limit. */
-  public synchronized boolean offer(double[] weights, double loss, double limit) {
-    if (!(loss < limit)) {
-      return false;
-    }
+  /** Takes over weights from outside the run, whatever their loss. */
+  public synchronized void prefer(double[] weights, double loss) {
     bestLoss = loss;
     bestWeights = weights;
     bestUpdates = EARLIER_PHASE;
-    return true;
   }
 
   /** Takes over the best weights from a trainer that has kept them itself. */

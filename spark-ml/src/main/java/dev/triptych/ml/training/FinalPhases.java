@@ -153,7 +153,7 @@ record FinalPhases(
     } else if (plan().finish().selectsRank() && result.weights() != null) {
       result = validated.withBestRank(result);
     } else if (plan().finish().triesLinear() && mayChange(result)) {
-      result = validated.atLeastLinear(result);
+      result = validated.atLeastLinear(result, settings.seed());
     }
     boolean keepsWeights = plan().transform().hasTrainedStart() || !mayChange(run);
     result = validated.withFinalResult(validated.atLeastConstant(result, keepsWeights, warnings));

@@ -150,12 +150,11 @@ record ValidatedFit(PlannedRun planned, ValidationRows rows, Validator validator
 
   /** Returns null if the best weights are from before a resume, and the trace lacks them. */
   private @Nullable TracePoint bestPoint(TrainingRun run) {
-    return run.trace().stream()
-        .filter(
-            point ->
-                point.validation() != null && point.validation().loss() == validator.bestLoss())
-        .reduce((earlier, later) -> later)
-        .orElse(null);
+    return run.trace().stream().filter(this::isBest).reduce((earlier, later) -> later).orElse(null);
+  }
+
+  private boolean isBest(TracePoint point) {
+    return point.validation() != null && point.validation().loss() == validator.bestLoss();
   }
 
   /** Ends with an earlier point. A model-parallel run has tested its result at its last one. */
@@ -185,20 +184,22 @@ record ValidatedFit(PlannedRun planned, ValidationRows rows, Validator validator
   }
 
   /** Replaces the weights by those of the family's linear part, unless they are clearly better. */
-  TrainingRun atLeastLinear(TrainingRun run) {
-    LinearFallback linear = new LinearFallback(planned.plan(), planned.data());
+  TrainingRun atLeastLinear(TrainingRun run, long seed) {
+    LinearFallback linear = new LinearFallback(planned.plan(), planned.data(), rows);
     double[] weights = linear.fit();
     Validation result = validator.evaluate(weights);
-    boolean isSquared = objective().model().labelKind() == LabelKind.REAL;
-    // Copies of a row are no further evidence.
-    double numDistinct = (double) rows.size().numRows() / linear.numCopies();
-    double limit = EarlyStopping.limitOfSimpler(validator.bestLoss(), numDistinct, isSquared);
-    if (!validator.offer(weights, result.loss(), limit)) {
+    if (!linear.isPreferred(validator.bestLoss(), result.loss(), bestEpochs(run), seed)) {
       return run;
     }
+    validator.prefer(weights, result.loss());
     // The result from before a refit is the one that says something about new rows.
-    double[] last = linear.gainsFromHeldOutRows() ? linear.refit(rows.blocks()) : weights;
+    double[] last = linear.gainsFromHeldOutRows() ? linear.refit() : weights;
     return withLast(planned.append(run, Phase.BEST_WEIGHTS, last, FREE), result);
+  }
+
+  private int bestEpochs(TrainingRun run) {
+    TracePoint best = run.trace().stream().filter(this::isBest).findFirst().orElse(run.last());
+    return (int) Math.max(1, Math.round(best.epochs()));
   }
 
   private static TrainingRun withLast(TrainingRun run, Validation result) {

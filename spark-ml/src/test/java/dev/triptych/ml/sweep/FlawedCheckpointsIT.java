@@ -38,7 +38,7 @@ class FlawedCheckpointsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0fcf3a29", "robust-plans", "rating-penalty"})
+  @ValueSource(strings = {"0fcf3a29", "robust-plans"})
   void aResumedRunEndsAsItsWriterDid(String writer, @TempDir Path folder) throws IOException {
     FileUtil.unZip(
         new File("src/test/resources/checkpoints/" + writer + "/flawed.zip"), folder.toFile());

@@ -47,6 +47,15 @@ class FlawedDataIT {
     assertThat(clean.plan()).doesNotContain("Outliers:");
   }
 
+  /** One split favors an overfitted machine, or a rating lies just beyond the fence. */
+  @ParameterizedTest
+  @ValueSource(longs = {6132, 6403})
+  void aTinyTableIsFittedNearlyAsWellAsByALinearModel(long seed) {
+    Trial trial = new Trial(Problem.draw(seed));
+
+    assertThat(trial.loss("sync")).isLessThan(1.15 * trial.simpleLoss());
+  }
+
   @Test
   void tripledRowsAreNotMemorized() {
     Trial trial = new Trial(problem(Subject.FM_REGRESSOR, 2000, 200, 0, Flaw.TRIPLED));

@@ -36,8 +36,8 @@ class SweepIT {
       MODES.forEach(mode -> ratios.add(trial.loss(mode) / reference));
     }
 
-    assertThat(share(ratios, 1.05)).isGreaterThan(0.9);
-    assertThat(share(ratios, 1.25)).isGreaterThan(0.96);
+    assertThat(share(ratios, 1.05)).isGreaterThan(0.93);
+    assertThat(share(ratios, 1.25)).isGreaterThan(0.99);
   }
 
   @Test
