@@ -51,6 +51,12 @@ class IncrementalLearner:
         with cancellable():
             self._java.update(batch._jdf, batch_id.__index__())
 
+    def rollback(self, batch_id: int) -> None:
+        """Returns to the state after a batch, so that the later IDs can be sent again. It undoes at least seven."""
+        if not hasattr(batch_id, "__index__"):
+            raise TypeError(f"batch_id: expected a whole number such as 20261228, got {batch_id!r}")
+        self._java.rollback(batch_id.__index__())
+
     def model(self) -> Any:
         """Returns the latest complete model in the folder, as PySpark's own class."""
         return JavaParams._from_java(self._java.model())

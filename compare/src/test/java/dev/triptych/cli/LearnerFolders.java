@@ -42,7 +42,8 @@ public final class LearnerFolders {
                     3, new int[0], new double[0], new LabelMoments(0, 0, 0), 0, 1, null, false),
                 List.of(new Decision("Servers", "ps://ann:hunter2@servers", "as requested")),
                 List.of(history),
-                null),
+                null,
+                List.of()),
             new FeatureRows(),
             KeptRows.NONE);
     return folder.toString();

@@ -1,11 +1,14 @@
 package dev.triptych.ml;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.core.incremental.BatchProblem;
 import dev.triptych.core.incremental.BatchSums;
 import dev.triptych.core.incremental.FeatureRows;
 import dev.triptych.core.incremental.IncrementalPlan;
+import dev.triptych.core.incremental.Inheritance;
 import dev.triptych.core.incremental.KeptRows;
 import dev.triptych.core.incremental.Replay;
 import dev.triptych.core.incremental.Totals;
@@ -22,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.apache.commons.collections4.IteratorUtils;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.ml.param.ParamMap;
 import org.jspecify.annotations.Nullable;
 
@@ -35,18 +39,51 @@ record BatchTraining(
   /** What the batch has changed, and how it was trained. */
   record Result(BatchProblem.Update update, List<Decision> plan) {}
 
-  /** Takes null as the latest version before the first batch. */
+  /**
+   * Takes null as the latest version before the first batch.
+   *
+   * @param position varies the seed from batch to batch
+   */
   Result train(
-      LearnerBatch batch, Model kind, @Nullable Version latest, FeatureRows known, KeptRows kept) {
+      LearnerBatch batch,
+      Model kind,
+      @Nullable Version latest,
+      long position,
+      FeatureRows known,
+      KeptRows kept) {
     long[] own = batch.keys(new long[0]);
     DatasetStatistics seen = batch.statistics();
     Totals totals =
         latest != null
             ? latest.totals()
             : Totals.first(kind, seen.numFeatures(), own, seen.features());
+    InitialState initial = learnable.initial();
+    if (latest != null || initial == null) {
+      return train(batch, kind, totals, position, known, kept);
+    }
+    Inheritance start = initial.weights().apply(kind);
+    require(
+        start.numFeatures() == seen.numFeatures(),
+        "expected vectors of size %d as in the initial model, got %d",
+        start.numFeatures(),
+        seen.numFeatures());
+    FeatureRows all = start.rows(kind, totals);
+    Result result = train(batch, kind, totals, position, all, kept);
+    all.putAll(result.update.rows());
+    return new Result(
+        result.update.withRows(all), ListUtils.union(result.plan, List.of(start.decision())));
+  }
+
+  private Result train(
+      LearnerBatch batch,
+      Model kind,
+      Totals totals,
+      long position,
+      FeatureRows known,
+      KeptRows kept) {
+    DatasetStatistics seen = batch.statistics();
     SplittableRandom random =
-        new SplittableRandom(
-            IndexPermutation.mix(params.getSeed()) + (latest == null ? 0 : latest.number()));
+        new SplittableRandom(IndexPermutation.mix(params.getSeed()) + position);
     long seed = random.nextLong();
     Replay.Source source =
         new Replay.Source(

@@ -10,6 +10,7 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.sql.Dataset;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An estimator that can learn from one batch after another.
@@ -40,7 +41,15 @@ public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Par
       Function<Dataset<?>, LearnerBatch> rows,
       IntFunction<Model> model,
       Penalty penalty,
-      Conversion conversion) {
+      Conversion conversion,
+      @Nullable InitialState initial) {
+    /** Returns the same with an estimator's initial model, if it has one. */
+    public <T> Learnable from(@Nullable T initialModel, Function<T, InitialState> converter) {
+      return initialModel == null
+          ? this
+          : new Learnable(rows, model, penalty, conversion, converter.apply(initialModel));
+    }
+
     /** Describes a model of feature vectors that {@link MllibModels} converts by its kind. */
     public static Learnable ofVectors(
         Params estimator,
@@ -52,7 +61,8 @@ public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Par
           model,
           penalty,
           (trained, weights, keys, numFeatures) ->
-              converter(estimator, keys, numFeatures).convert(trained, weights).orElseThrow());
+              converter(estimator, keys, numFeatures).convert(trained, weights).orElseThrow(),
+          null);
     }
 
     /** Returns the converter of weights whose keys are features. */

@@ -13,6 +13,8 @@ import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.rdd.LocalClasses;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.classification.Classifier;
 import org.apache.spark.ml.param.ParamMap;
@@ -107,7 +109,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
       }
       StreamPosition stream = StreamPosition.of(batch.sparkSession().sparkContext());
       if (stream != null) {
-        stream.check(folder, batchId);
+        stream.check(folder, batchId, latest == null ? List.of() : latest.undone());
       }
       long begin = System.nanoTime();
       ((PipelineStage) params).transformSchema(batch.schema());
@@ -134,6 +136,13 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
     if (seen.numRows() == 0 && (stream != null || latest != null)) {
       folder.recordPassed(stream == null ? id : stream.number());
     }
+    List<LearnedBatch> undone = latest == null ? List.of() : latest.undone();
+    int resent = ListUtils.indexOf(undone, each -> each.id() == id);
+    if (seen.numRows() == 0 && resent >= 0) {
+      folder.restore(
+          folder.history().get(folder.history().size() - 1).id(),
+          undone.subList(resent + 1, undone.size()));
+    }
     String checksum = seen.numRows() == 0 ? "" : BadBatch.checksum(rows);
     if (seen.numRows() == 0 || BadBatch.isReplay(folder.history(), id, checksum, query)) {
       LOG.info("{}: skipping batch {}, which is empty or has been learned", folder, id);
@@ -149,7 +158,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
     Integer limit = keptRows != null || latest == null ? keptRows : latest.keptRows();
     BatchTraining.Result result =
         new BatchTraining(params, learnable, fading, limit)
-            .train(rows, kind, latest, folder.rows(), folder.kept());
+            .train(rows, kind, latest, folder.position(), folder.rows(), folder.kept());
     BatchProblem.Update update = result.update();
     LearnedBatch line =
         new LearnedBatch(
@@ -175,7 +184,8 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
             update.totals(),
             result.plan(),
             List.of(line),
-            null),
+            null,
+            undone.stream().filter(each -> each.id() != id).toList()),
         update.rows(),
         update.kept());
     if (update.warning() != null) {
@@ -186,7 +196,9 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
 
   private int numClasses(DatasetStatistics seen, Dataset<?> batch) {
     return params instanceof Classifier<?, ?, ?> classifier
-        ? Math.max(2, seen.numClasses(batch.schema().apply(classifier.getLabelCol())))
+        ? Math.max(
+            learnable.initial() == null ? 2 : Math.max(2, learnable.initial().numClasses()),
+            seen.numClasses(batch.schema().apply(classifier.getLabelCol())))
         : 0;
   }
 
@@ -201,6 +213,33 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
         saved.model(),
         own);
     return kind;
+  }
+
+  /**
+   * Returns to the state after a batch, so that the later IDs can be sent again. At least the
+   * latest seven batches can be undone. If this throws, either all or none of them are.
+   *
+   * @throws IllegalArgumentException if the batch has not been learned, or its state is gone
+   */
+  public synchronized void rollback(long batchId) {
+    folder.refreshToWrite();
+    Version latest = folder.requireVersion();
+    List<LearnedBatch> history = folder.history();
+    int position = ListUtils.indexOf(history, each -> each.id() == batchId);
+    require(
+        position >= 0,
+        "rollback: expected the ID of a batch in the history of %s, such as %d, got %d",
+        folder,
+        history.get(Math.max(0, history.size() - 2)).id(),
+        batchId);
+    if (position < history.size() - 1) {
+      folder.restore(
+          batchId,
+          Stream.concat(
+                  history.stream().skip(position + 1L).filter(each -> each.query() != null),
+                  latest.undone().stream())
+              .toList());
+    }
   }
 
   /** Returns the latest complete model in the folder, which another process may be writing to. */

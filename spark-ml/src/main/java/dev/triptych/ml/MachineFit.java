@@ -5,6 +5,7 @@ import static dev.triptych.core.InvalidInputException.require;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.incremental.BatchProblem.Penalty;
+import dev.triptych.core.incremental.Inheritance;
 import dev.triptych.core.loss.Loss;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.InitialWeights;
@@ -133,18 +134,23 @@ public record MachineFit<
 
   /** Describes the machine for a learner. */
   public Incremental.Learnable learnable() {
-    Incremental.Learnable.refuse(initialModel != null, "an initial model");
+
     Model model = machine(1);
     return Incremental.Learnable.ofVectors(
-        estimator,
-        this::rows,
-        numClasses -> model,
-        new Penalty(
-            labels -> new Regularizer(params().getSolver().equals("gd") ? l2 : 0, 0),
-            false,
-            params().isSet(params().regParam())
-                ? labels -> Objects.requireNonNullElse(weightDecay(labels.unit()), WeightDecay.NONE)
-                : null));
+            estimator,
+            this::rows,
+            numClasses -> model,
+            new Penalty(
+                labels -> new Regularizer(params().getSolver().equals("gd") ? l2 : 0, 0),
+                false,
+                params().isSet(params().regParam())
+                    ? labels ->
+                        Objects.requireNonNullElse(weightDecay(labels.unit()), WeightDecay.NONE)
+                    : null))
+        .from(
+            initialModel,
+            first ->
+                new InitialState(0, kind -> Initial.of(first).inheritance(estimator, machine(1))));
   }
 
   /** The weights of an initial model. */
@@ -160,20 +166,7 @@ public record MachineFit<
     /** Returns the start of a machine over the columns of the rows. */
     double[] start(ModeParams<?> params, DatasetRows rows, FactorizationMachine machine) {
       DatasetStatistics statistics = rows.statistics();
-      require(
-          factors.numRows() == statistics.numFeatures()
-              && factors.numCols() == machine.numFactors(),
-          "%s: expected an initial model of %d features and %d factors, got %d and %d; use its features and factorSize, or fit without it",
-          params.uid(),
-          statistics.numFeatures(),
-          machine.numFactors(),
-          factors.numRows(),
-          factors.numCols());
-      require(
-          (machine.hasLinear() || linear.numNonzeros() == 0)
-              && (machine.hasIntercept() || intercept == 0),
-          "%s: expected an initial model without the terms that fitLinear and fitIntercept turn off; set both as for that model, or fit without it",
-          params.uid());
+      requireShape(params, statistics.numFeatures(), machine);
       require(
           !statistics.hasOnlyConstantFeatures(),
           "%s: expected a feature that varies, to continue the initial model; add rows, or fit without it",
@@ -183,6 +176,39 @@ public record MachineFit<
           weights(machine, columns == null ? IntStream.range(0, linear.size()).toArray() : columns);
       drawNewFactors(start, machine, statistics, params.getSeed());
       return start;
+    }
+
+    private void requireShape(ModeParams<?> params, int numFeatures, FactorizationMachine machine) {
+      require(
+          factors.numRows() == numFeatures && factors.numCols() == machine.numFactors(),
+          "%s: expected an initial model of %d features and %d factors, got %d and %d; use its features and factorSize, or fit without it",
+          params.uid(),
+          numFeatures,
+          machine.numFactors(),
+          factors.numRows(),
+          factors.numCols());
+      require(
+          (machine.hasLinear() || linear.numNonzeros() == 0)
+              && (machine.hasIntercept() || intercept == 0),
+          "%s: expected an initial model without the terms that fitLinear and fitIntercept turn off; set both as for that model, or fit without it",
+          params.uid());
+    }
+
+    /** Returns the features that have a weight, for a learner. */
+    Inheritance inheritance(ModeParams<?> params, FactorizationMachine kind) {
+      requireShape(params, linear.size(), kind);
+      int[] features =
+          IntStream.range(0, linear.size())
+              .filter(
+                  j ->
+                      linear.apply(j) != 0
+                          || IntStream.range(0, factors.numCols())
+                              .anyMatch(f -> factors.apply(j, f) != 0))
+              .toArray();
+      return new Inheritance(
+          linear.size(),
+          Arrays.stream(features).asLongStream().toArray(),
+          weights((FactorizationMachine) kind.withNumFeatures(features.length), features));
     }
 
     /** Returns the model's weights of some features, in the layout of a machine of that many. */

@@ -3,6 +3,7 @@ package dev.triptych.ml;
 import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.ml.history.Version.LearnedBatch;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.SparkSession;
@@ -31,10 +32,22 @@ record StreamPosition(String query, long number) {
   }
 
   /**
-   * Fails if the folder lacks batches from before the query's last start. The program itself has
-   * skipped any later ones.
+   * Fails if the folder lacks batches that a rollback has undone, or from before the query's last
+   * start. The program itself has skipped any others.
    */
-  void check(LearnerFolder folder, long id) {
+  void check(LearnerFolder folder, long id, List<LearnedBatch> undone) {
+    List<Long> skipped =
+        undone.stream()
+            .filter(each -> query.equals(each.query()))
+            .map(LearnedBatch::id)
+            .takeWhile(each -> each != id)
+            .toList();
+    if (!skipped.isEmpty()) {
+      long last = skipped.get(skipped.size() - 1);
+      throw new IllegalStateException(
+          "%s: a rollback has undone batches %s to %s of the query, which Spark does not send again; learn them outside the query. An empty batch with ID %s gives them up"
+              .formatted(folder, skipped.get(0), last, last));
+    }
     long marked = folder.latestPassed();
     LongStream learned =
         folder.history().stream().mapToLong(LearnedBatch::id).filter(each -> id == number);

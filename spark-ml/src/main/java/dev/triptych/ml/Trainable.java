@@ -54,6 +54,22 @@ public interface Trainable<M> extends Params {
     return 1;
   }
 
+  /**
+   * Internal. Returns the column whose values a sample keeps or drops with all their rows, or null.
+   */
+  default @Nullable String sampledColumn() {
+    return null;
+  }
+
+  /** Internal. Scales the params that count rows, so that this share of them gives a like model. */
+  default void adaptToSample(double share) {
+    if (share < 1 && hasParam("minCount")) {
+      set(
+          "minCount",
+          (int) Math.max(1, Math.round(share * (int) getOrDefault(getParam("minCount")))));
+    }
+  }
+
   /** Internal. Returns the params that make sync mode use a trainer instead of a direct solver. */
   default Map<String, Object> trainerParams() {
     return Map.of();

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
+import org.apache.spark.SparkContext;
 import org.apache.spark.ml.classification.LogisticRegressionModel;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
@@ -59,6 +60,61 @@ class IncrementalLearnerIT {
   private List<String> files() throws IOException {
     try (Stream<Path> all = Files.list(folder)) {
       return all.map(file -> file.getFileName().toString()).sorted().toList();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aCorrectedDayAfterARollbackIsAsIfTheBadOnesHadNeverCome(@TempDir Path other) {
+    IncrementalLearner<LogisticRegressionModel> clean =
+        new LogisticRegression().setSeed(1).incremental(other.toString());
+    IncrementalLearner<LogisticRegressionModel> learner = learner();
+    for (int day = 1; day <= 2; day++) {
+      clean.update(batch(day), day);
+      learner.update(batch(day), day);
+    }
+    learner.update(batch(3).withColumn("label", functions.expr("1 - label")), 3);
+    learner.update(batch(4), 4);
+
+    learner().rollback(2);
+    assertThatThrownBy(() -> learner.update(batch(5), 5))
+        .hasMessageContaining("another learner has written");
+    IncrementalLearner<LogisticRegressionModel> next = learner();
+    assertThat(ids(next)).containsExactly(1L, 2L);
+    assertThatThrownBy(() -> next.rollback(3)).hasMessageContaining("such as 1, got 3");
+    next.update(batch(3), 3);
+    clean.update(batch(3), 3);
+
+    assertThat(next.model().coefficients()).isEqualTo(clean.model().coefficients());
+    assertThat(next.model().intercept()).isEqualTo(clean.model().intercept());
+  }
+
+  @Test
+  void aStreamDoesNotSkipTheBatchesThatARollbackHasUndone() {
+    IncrementalLearner<LogisticRegressionModel> learner = learner();
+    for (int number = 0; number < 3; number++) {
+      inQuery(learner, number);
+    }
+    learner.rollback(0);
+
+    assertThatThrownBy(() -> inQuery(learner, 3)).hasMessageContaining("undone batches 1 to 2");
+    learner.update(batch(1), 1);
+    assertThatThrownBy(() -> inQuery(learner, 3)).hasMessageContaining("undone batches 2 to 2");
+    learner.update(batch(2).limit(0), 2);
+    inQuery(learner, 3);
+    assertThat(ids(learner)).containsExactly(0L, 1L, 3L);
+  }
+
+  /** Updates in a thread that has the properties of a streaming query's. */
+  private static void inQuery(IncrementalLearner<?> learner, int number) {
+    SparkContext spark = SparkSessions.local().sparkContext();
+    spark.setLocalProperty("sql.streaming.queryId", "11111111-2222-3333-4444-555555555555");
+    spark.setLocalProperty("streaming.sql.batchId", String.valueOf(number));
+    try {
+      learner.update(batch(number), number);
+    } finally {
+      spark.setLocalProperty("sql.streaming.queryId", null);
+      spark.setLocalProperty("streaming.sql.batchId", null);
     }
   }
 

@@ -206,7 +206,7 @@ public final class Standardization implements Serializable {
   }
 
   /** The inverse of {@link #original}. */
-  double[] standardized(double[] original) {
+  public double[] standardized(double[] original) {
     double[] weights = original.clone();
     shift(weights, -1);
     Arrays.setAll(weights, j -> weights[j] / unit(j));

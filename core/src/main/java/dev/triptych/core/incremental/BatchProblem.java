@@ -27,7 +27,9 @@ import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.training.Decision;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,8 @@ public final class BatchProblem {
   private final double[] ridge;
   private final long numRows;
   private final long numWeights;
+  // By position, the inherited rows of features that no batch has had yet.
+  private final Map<Integer, double[]> absent = new HashMap<>();
   private int numNewFeatures;
   private @Nullable Drift drift;
 
@@ -87,7 +91,11 @@ public final class BatchProblem {
       KeptRows kept,
       int numNewFeatures,
       double loss,
-      @Nullable String warning) {}
+      @Nullable String warning) {
+    public Update withRows(FeatureRows other) {
+      return new Update(totals, other, kept, numNewFeatures, loss, warning);
+    }
+  }
 
   /** Prepares a batch for a model of any width. */
   public BatchProblem(
@@ -147,9 +155,12 @@ public final class BatchProblem {
     Arrays.setAll(ridge, p -> ridge(model, p, regularizer.l2(), factors, penalized));
     before = new double[size];
     Arrays.setAll(before, p -> rows[at(p)] / change.unit(p));
-    if (earlier.labels().weight() == 0 && size > model.numFeatureParameters()) {
+    if (earlier.labels().weight() == 0
+        && size > model.numFeatureParameters()
+        && rows[at(size - 1) + CURVATURE] == 0) {
       before[size - 1] = firstIntercept(model, labels.mean()) / change.labelUnit();
     }
+    inherit(model, batch, known.size());
     replayedRows = replay.block(keys, change, before);
     Arrays.setAll(moments, k -> moments[k] * unit(k / 2) * (k % 2 == 0 ? 1 : unit(k / 2)));
     remainder =
@@ -171,6 +182,46 @@ public final class BatchProblem {
     objective =
         new Objective(change.standardizedModel(), new Regularizer(0, l1))
             .withPrior(prior(remainder.shifted(expected), start(model, seed)), penalized);
+  }
+
+  /**
+   * Gives the weights of an {@link Inheritance} their curvature, and a slope that makes them
+   * optimal.
+   */
+  private void inherit(Model model, Batch batch, int numKnown) {
+    double valuesPerRow = (double) batch.columns.numStored() / (double) numRows;
+    double ofLoss = Inheritance.curvature(model, batch.labels.mean(0)) * meanWeight;
+    // A factor's feature is the sum of the row's other factors.
+    double[] ofSlot = new double[width];
+    for (int p = 0; p < model.numFeatureParameters(); p++) {
+      ofSlot[p % width] +=
+          rows[at(p)]
+              * rows[at(p)]
+              * rows[p / width * rowLength + SQUARES]
+              / totals.labels().weight();
+    }
+    for (int p = 0; p < before.length; p++) {
+      double numInherited = -rows[at(p) + CURVATURE];
+      int k = p / width;
+      if (numInherited <= 0) {
+        continue;
+      }
+      double count = k == keys.length ? numRows : rows[k * rowLength + COUNT] / meanWeight;
+      if (count == 0) {
+        absent.computeIfAbsent(
+            k, key -> Arrays.copyOfRange(rows, key * rowLength, (key + 1) * rowLength));
+      }
+      // The batch that first has a feature overstates its frequency.
+      double frequency =
+          Math.min(
+              1,
+              Math.max(
+                  (count - 1) / (double) numRows, k == keys.length ? 1 : valuesPerRow / numKnown));
+      double square =
+          k == keys.length ? 1 : meanSquare(k) * (isFactor(model, p) ? ofSlot[p % width] : 1);
+      rows[at(p) + CURVATURE] = numInherited * frequency * ofLoss * square;
+      rows[at(p) + SLOPE] = -ridge[p] * before[p] * change.labelUnit() / unit(p);
+    }
   }
 
   private long keyOf(int k) {
@@ -466,6 +517,7 @@ public final class BatchProblem {
   }
 
   private FeatureRows changedRows() {
+    absent.forEach((k, row) -> System.arraycopy(row, 0, rows, k * rowLength, rowLength));
     Arrays.stream(rows).forEach(BatchProblem::requireFinite);
     FeatureRows changed = new FeatureRows();
     for (int k = 0; k <= keys.length; k++) {

@@ -12,6 +12,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Incremental;
+import dev.triptych.ml.InitialState;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -116,12 +117,14 @@ public class LinearSVC extends org.apache.spark.ml.classification.LinearSVC
 
   @Override
   public Learnable learnable() {
-    Learnable.refuse(initialModel != null, "an initial model");
+
     return Learnable.ofVectors(
-        this,
-        batch -> DatasetRows.of(this, batch, 2),
-        numClasses -> new LinearModel(loss(), 1, getFitIntercept()),
-        new Penalty(labels -> new Regularizer(getRegParam(), 0), getStandardization(), null));
+            this,
+            batch -> DatasetRows.of(this, batch, 2),
+            numClasses -> new LinearModel(loss(), 1, getFitIntercept()),
+            new Penalty(labels -> new Regularizer(getRegParam(), 0), getStandardization(), null))
+        .from(
+            initialModel, first -> InitialState.ofLinear(first.coefficients(), first.intercept()));
   }
 
   @Override

@@ -12,6 +12,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Incremental;
+import dev.triptych.ml.InitialState;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -210,19 +211,24 @@ public class LogisticRegression extends org.apache.spark.ml.classification.Logis
 
   @Override
   public Learnable learnable() {
-    Learnable.refuse(initialModel != null, "an initial model");
+
     Learnable.refuse(usingBoundConstrainedOptimization(), "bounds on coefficients");
     return Learnable.ofVectors(
-        this,
-        batch -> DatasetRows.of(this, batch, null),
-        numClasses -> {
-          requireThresholds(numClasses);
-          return model(isMultinomial(numClasses), numClasses, 1);
-        },
-        new Penalty(
-            labels -> Regularizer.elasticNet(getRegParam(), getElasticNetParam()),
-            getStandardization(),
-            null));
+            this,
+            batch -> DatasetRows.of(this, batch, null),
+            numClasses -> {
+              requireThresholds(numClasses);
+              return model(isMultinomial(numClasses), numClasses, 1);
+            },
+            new Penalty(
+                labels -> Regularizer.elasticNet(getRegParam(), getElasticNetParam()),
+                getStandardization(),
+                null))
+        .from(
+            initialModel,
+            first ->
+                InitialState.ofLinear(
+                    first.numClasses(), first.coefficientMatrix(), first.interceptVector()));
   }
 
   @Override

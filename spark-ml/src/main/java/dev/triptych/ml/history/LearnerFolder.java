@@ -9,7 +9,10 @@ import dev.triptych.spark.files.UrlPasswords;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.hadoop.conf.Configuration;
@@ -27,6 +30,9 @@ public final class LearnerFolder {
   /** The batches that the history keeps. */
   public static final int MAX_HISTORY = 10_000;
 
+  /** The latest batches that a rollback can always undo. */
+  private static final int MIN_UNDOABLE = 7;
+
   private static final Logger LOG = LoggerFactory.getLogger(LearnerFolder.class);
 
   /** Opening a file costs about as much as reading this many features. */
@@ -41,6 +47,8 @@ public final class LearnerFolder {
   private final VersionFiles files;
   private final boolean hasRows;
   private final String writer = UUID.randomUUID().toString();
+  // By the number of a file that has been read.
+  private final Map<Long, Mark> marks = new HashMap<>();
   private FeatureRows rows = new FeatureRows();
   private KeptRows kept = KeptRows.NONE;
   private List<LearnedBatch> history = List.of();
@@ -48,6 +56,9 @@ public final class LearnerFolder {
   private long latestTime;
   private long sinceSnapshot;
   private long lastWritten;
+
+  /** The latest batch of a version, and the snapshot that it needs. */
+  private record Mark(long batchId, long snapshot) {}
 
   /** Opens a folder, which need not exist; without {@code hasRows}, only headers are read. */
   public LearnerFolder(String path, Configuration conf, boolean hasRows) {
@@ -117,6 +128,7 @@ public final class LearnerFolder {
       kept = KeptRows.NONE;
       history = List.of();
       latest = null;
+      marks.clear();
     }
     while (known < number) {
       apply(files.read(++known, hasRows ? this::readBody : null));
@@ -171,22 +183,13 @@ public final class LearnerFolder {
         isSnapshot
             ? next.with(next.number(), extended(next.history()), writer)
             : next.with(base, next.history(), writer);
-    try {
-      requireOnlyWriter(
-          files.add(version, changed, isSnapshot ? rows : new FeatureRows(), nextKept)
-              || isPublished(version));
-    } catch (IOException | FSError e) { // Hadoop's local file system throws FSError on a full disk.
-      if (!isPublished(version)) {
-        throw failure("cannot save to", e);
-      }
-    }
+    save(version, changed, isSnapshot ? rows : new FeatureRows(), nextKept);
     add(changed, nextKept);
     apply(version);
-    lastWritten = version.number();
     try {
       latestTime = files.time(lastWritten); // Without it, the next batch reads the folder again.
       // Readers may still need the previous snapshot.
-      files.prune(deletesRows ? lastWritten : base, lastWritten);
+      files.prune(deletesRows ? lastWritten : Math.min(base, firstForRollback()), lastWritten);
     } catch (IOException | RuntimeException e) {
       LOG.warn(
           "{}: saved version {}, but cannot remove older ones yet: {}",
@@ -194,6 +197,83 @@ public final class LearnerFolder {
           lastWritten,
           reason(e));
     }
+  }
+
+  private void save(Version version, FeatureRows changed, FeatureRows earlier, KeptRows nextKept) {
+    try {
+      requireOnlyWriter(files.add(version, changed, earlier, nextKept) || isPublished(version));
+    } catch (IOException | FSError e) { // Hadoop's local file system throws FSError on a full disk.
+      if (!isPublished(version)) {
+        throw failure("cannot save to", e);
+      }
+    }
+    lastWritten = version.number();
+  }
+
+  /** Returns the oldest file that undoing the latest batches needs, or 0 to keep all. */
+  private long firstForRollback() throws IOException {
+    long oldest = history.get(Math.max(0, history.size() - 1 - MIN_UNDOABLE)).id();
+    long number = versionAfter(oldest, lastWritten);
+    marks.keySet().removeIf(other -> other < number);
+    return number == 0 ? 0 : Objects.requireNonNull(marks.get(number)).snapshot;
+  }
+
+  /**
+   * Returns the latest file up to a number whose state is that after a batch, or 0 if it is gone.
+   */
+  private long versionAfter(long batchId, long last) throws IOException {
+    try {
+      for (long number = last; number > 0; number--) {
+        Mark mark = marks.get(number);
+        if (mark == null) {
+          Version header = files.read(number, null);
+          mark =
+              new Mark(header.history().get(header.history().size() - 1).id(), header.snapshot());
+          marks.put(number, mark);
+        }
+        if (mark.batchId == batchId) {
+          return number;
+        }
+      }
+    } catch (FileNotFoundException e) {
+      LOG.debug("{}: the state after batch {} has been pruned", shown, batchId);
+    }
+    return 0;
+  }
+
+  /**
+   * Saves the state after an earlier batch as the next version, so that one new file commits it.
+   *
+   * @param undone for {@link Version#undone}
+   */
+  public void restore(long batchId, List<LearnedBatch> undone) {
+    long last = Objects.requireNonNull(latest).number();
+    try {
+      long number = versionAfter(batchId, last);
+      if (number == 0) {
+        throw new FileNotFoundException();
+      }
+      latest = null;
+      read(number);
+      Version earlier = Objects.requireNonNull(latest);
+      save(
+          earlier.with(last + 1, last + 1, history, writer, undone), new FeatureRows(), rows, kept);
+    } catch (FileNotFoundException e) {
+      throw new InvalidInputException(
+          "%s no longer has the state after batch %d; choose a later batch, or restore the folder"
+              .formatted(shown, batchId));
+    } catch (IOException e) {
+      throw failure("cannot read", e);
+    } finally {
+      latest = null; // The next call reads the folder again.
+    }
+  }
+
+  /** Returns a number that differs from batch to batch, and that a rollback takes back. */
+  public long position() {
+    return history.size() < MAX_HISTORY
+        ? history.size()
+        : MAX_HISTORY + history.get(MAX_HISTORY - 1).id();
   }
 
   /** A rename may take effect although it reports an error. */

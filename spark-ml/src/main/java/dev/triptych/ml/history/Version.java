@@ -4,12 +4,13 @@ import dev.triptych.core.incremental.Totals;
 import dev.triptych.core.training.Decision;
 import java.util.List;
 import java.util.Map;
+import org.apache.commons.collections4.ListUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The header of one file in a learner's folder.
  *
- * @param number the batches learned so far
+ * @param number of the file, from 1
  * @param snapshot the number of the latest version that has all features; the later ones have only
  *     those of their batch
  * @param estimator its class
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param plan of the latest batch
  * @param history of a snapshot; any other version has only its own batch
  * @param writer identifies the object that wrote it; null in format 1
+ * @param undone the batches of streaming queries that a rollback has removed, until they are
+ *     learned again or given up; absent before format 3
  */
 public record Version(
     int format,
@@ -36,13 +39,27 @@ public record Version(
     Totals totals,
     List<Decision> plan,
     List<LearnedBatch> history,
-    @Nullable String writer) {
-  public static final int FORMAT = 2;
+    @Nullable String writer,
+    List<LearnedBatch> undone) {
+  public static final int FORMAT = 3;
+
+  public Version {
+    undone = ListUtils.emptyIfNull(undone);
+  }
 
   Version with(long otherSnapshot, List<LearnedBatch> batches, String by) {
+    return with(number, otherSnapshot, batches, by, undone);
+  }
+
+  Version with(
+      long otherNumber,
+      long otherSnapshot,
+      List<LearnedBatch> batches,
+      String by,
+      List<LearnedBatch> missing) {
     return new Version(
-        format,
-        number,
+        FORMAT,
+        otherNumber,
         otherSnapshot,
         estimator,
         params,
@@ -54,7 +71,8 @@ public record Version(
         totals,
         plan,
         batches,
-        by);
+        by,
+        missing);
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.Planner;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Incremental;
+import dev.triptych.ml.InitialState;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Trainable;
@@ -168,16 +169,24 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
 
   @Override
   public Learnable learnable() {
-    Learnable.refuse(initialModel != null, "an initial model");
+
     Learnable.refuse(isSet(biases()) && !getBiases(), "a model without biases");
     Learnable.refuse(getImplicitPrefs(), "implicitPrefs");
     Learnable.refuse(getNonnegative(), "nonnegative factors");
-    return RatingBatch.learnable(this);
+    return RatingBatch.learnable(this)
+        .from(
+            initialModel,
+            first -> new InitialState(0, kind -> RatingBatch.inheritance(this, first)));
   }
 
   @Override
   public int width() {
     return getRank();
+  }
+
+  @Override
+  public String sampledColumn() {
+    return getUserCol();
   }
 
   @Override

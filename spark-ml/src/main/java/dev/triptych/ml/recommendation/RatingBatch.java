@@ -5,8 +5,10 @@ import dev.triptych.core.conditioning.DataProfile;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.family.fm.FactorizationMachine;
+import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.incremental.BatchProblem;
 import dev.triptych.core.incremental.IncrementalPlan;
+import dev.triptych.core.incremental.Inheritance;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.Model;
@@ -25,6 +27,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.spark.rdd.Shared;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
@@ -66,7 +69,44 @@ final class RatingBatch implements LearnerBatch {
             labels -> new Regularizer(0, 0),
             false,
             als.isSet(als.regParam()) ? labels -> decay : null),
-        (trained, weights, keys, numFeatures) -> model(als, keys, weights));
+        (trained, weights, keys, numFeatures) -> model(als, keys, weights),
+        null);
+  }
+
+  /**
+   * Returns the users and items of a model by their keys. The mean of the users' biases becomes the
+   * intercept.
+   */
+  static Inheritance inheritance(ALS als, ALSModel model) {
+    Factors known =
+        InitialRatings.read(als, model).as(RatingLoss.withBiases(0, 1, 0), als.getRank());
+    int width = als.getRank() + 1;
+    float[] users = known.users().weights();
+    double mean =
+        IntStream.range(0, users.length / width)
+            .mapToDouble(k -> users[(k + 1) * width - 1])
+            .average()
+            .orElse(0);
+    long[] keys =
+        LongStream.concat(
+                Arrays.stream(known.users().ids()).mapToLong(Integer::toUnsignedLong),
+                Arrays.stream(known.items().ids())
+                    .mapToLong(id -> FIRST_ITEM + Integer.toUnsignedLong(id)))
+            .toArray();
+    long[] sorted = Arrays.stream(keys).sorted().toArray();
+    double[] weights = new double[keys.length * width + 1];
+    for (int k = 0; k < keys.length; k++) {
+      boolean isUser = keys[k] < FIRST_ITEM;
+      float[] side = isUser ? users : known.items().weights();
+      int from = k * width - (isUser ? 0 : users.length);
+      int to = Arrays.binarySearch(sorted, keys[k]) * width;
+      weights[to] = side[from + width - 1] - (isUser ? mean : 0);
+      for (int f = 1; f < width; f++) {
+        weights[to + f] = side[from + f - 1];
+      }
+    }
+    weights[weights.length - 1] = mean;
+    return new Inheritance(0, sorted, weights);
   }
 
   @Override

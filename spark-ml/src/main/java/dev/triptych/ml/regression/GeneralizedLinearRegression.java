@@ -360,7 +360,8 @@ public class GeneralizedLinearRegression
             isGaussian,
             null),
         (trained, weights, keys, numFeatures) ->
-            Learnable.converter(this, keys, numFeatures).generalized(trained, weights));
+            Learnable.converter(this, keys, numFeatures).generalized(trained, weights),
+        null);
   }
 
   @Override

@@ -14,6 +14,7 @@ import dev.triptych.ml.DatasetStatistics;
 import dev.triptych.ml.EstimatorWriter;
 import dev.triptych.ml.Fit;
 import dev.triptych.ml.Incremental;
+import dev.triptych.ml.InitialState;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Solver;
@@ -192,13 +193,15 @@ public class LinearRegression extends org.apache.spark.ml.regression.LinearRegre
 
   @Override
   public Learnable learnable() {
-    Learnable.refuse(initialModel != null, "an initial model");
+
     Learnable.refuse(getLoss().equals("huber"), "loss huber");
     return Learnable.ofVectors(
-        this,
-        batch -> DatasetRows.of(this, batch, null),
-        numClasses -> new LinearModel(new SquaredLoss(), 1, getFitIntercept()),
-        new Penalty(labels -> regularizer(labels.unit()), getStandardization(), null));
+            this,
+            batch -> DatasetRows.of(this, batch, null),
+            numClasses -> new LinearModel(new SquaredLoss(), 1, getFitIntercept()),
+            new Penalty(labels -> regularizer(labels.unit()), getStandardization(), null))
+        .from(
+            initialModel, first -> InitialState.ofLinear(first.coefficients(), first.intercept()));
   }
 
   @Override

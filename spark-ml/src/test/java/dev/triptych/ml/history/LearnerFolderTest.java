@@ -64,7 +64,8 @@ class LearnerFolderTest {
             totals,
             List.of(),
             history,
-            null),
+            null,
+            List.of()),
         rows,
         KeptRows.NONE);
   }
@@ -95,6 +96,27 @@ class LearnerFolderTest {
         .hasSize(2000)
         .allSatisfy(
             key -> assertThat(reader.rows().get(key)).containsExactly((double) (key / 20 + 3)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 500})
+  void theLatestSevenBatchesCanBeUndone(int numChanged) {
+    LearnerFolder writer = open();
+    append(writer, LongStream.range(0, 500));
+    for (int k = 2; k <= 30; k++) {
+      append(writer, LongStream.range(0, numChanged));
+    }
+
+    assertThatThrownBy(() -> writer.restore(2, List.of()))
+        .hasMessageContaining("no longer has the state after batch 2");
+    writer.refreshToWrite();
+    writer.restore(23, List.of());
+
+    LearnerFolder reader = open();
+    assertThat(reader.requireVersion().number()).isEqualTo(31);
+    assertThat(reader.history()).hasSize(23);
+    assertThat(reader.rows().keys()).hasSize(500);
+    assertThat(reader.rows().get(0)).containsExactly(23);
   }
 
   @Test
