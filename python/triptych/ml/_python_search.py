@@ -41,9 +41,12 @@ class PythonSearch:
 
             def fit_next(_: object) -> None:
                 index, model = next(fits)
-                predictions = model.transform(validation_rows, grid[index])
                 evaluator = self._validator.getEvaluator()
-                metrics[index] = _metric(evaluator, _known_pairs(model, evaluator, predictions))
+                if isinstance(evaluator, evaluation.RecommendationEvaluator):
+                    metrics[index] = _list_metric(evaluator, model, training_rows, validation_rows)
+                else:
+                    predictions = model.transform(validation_rows, grid[index])
+                    metrics[index] = _metric(evaluator, _known_pairs(model, evaluator, predictions))
                 if self._validator.getCollectSubModels():
                     models[index] = model
 
@@ -73,6 +76,16 @@ def _persisted(rows: DataFrame) -> Iterator[DataFrame]:
 
 # After Spark 4.0, PySpark can keep the folds in files instead.
 _cached = getattr(util, "_cache_spark_dataset", _persisted)
+
+
+def _list_metric(evaluator: Any, model: Any, training: DataFrame, validation: DataFrame) -> float | None:
+    """Scores the first ``ALSModel`` of a pipeline on the output of the stages before it."""
+    for stage in model.stages if isinstance(model, PipelineModel) else [model]:
+        if isinstance(stage, ALSModel):
+            metric = float(evaluator.evaluateModel(stage, training, validation))
+            return None if math.isnan(metric) else metric
+        training, validation = stage.transform(training), stage.transform(validation)
+    raise ValueError("evaluator: RecommendationEvaluator expects ALS as the last estimator")
 
 
 def _known_pairs(model: Any, evaluator: Any, predictions: DataFrame) -> DataFrame:

@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.spark.data.DataSource;
 import dev.triptych.spark.data.InputLoader;
+import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
@@ -48,6 +49,13 @@ final class RecommendCommand extends ServingCommand {
           "Only the users in these files or in table:NAME: a column named as in training, or a plain list.")
   @Nullable String data;
 
+  @Option(
+      names = "--items",
+      paramLabel = "PATH",
+      description =
+          "Only recommend the items in these files or in table:NAME, given as for --data.")
+  @Nullable String items;
+
   @Override
   Job prepare(Location folder, ReadOptions reading) throws IOException {
     require(top >= 1, "--top: expected at least 1, got %d", top);
@@ -75,8 +83,20 @@ final class RecommendCommand extends ServingCommand {
             "Unknown",
             InputNotes.count(counts.getLong(1), "user") + ", given the most popular items");
       }
+      Dataset<Row> offered = saved.table(session, "items");
+      if (items != null) {
+        Dataset<Row> named =
+            InputLoader.users(session, DataSource.of(items), reading, saved.itemColumn(), notes);
+        offered = matched(named, offered).filter("id IS NOT NULL").drop("key", "match");
+        long count = offered.count();
+        require(
+            count > 0,
+            "--items: expected an item that the model knows, got none in %s",
+            UrlPasswords.hidden(items));
+        notes.add("Items", String.format(Locale.ROOT, "%,d that the model knows", count));
+      }
       print(notes);
-      write(lists(asked, als, saved), target);
+      write(lists(asked, als, saved, offered), target);
       out().println();
       out().println("Recommendations: " + target);
     };
@@ -97,8 +117,9 @@ final class RecommendCommand extends ServingCommand {
         .join(known.withColumn("match", match).hint("merge"), "match", "left");
   }
 
-  private Dataset<Row> lists(Dataset<Row> asked, ALSModel als, SavedInteractions saved) {
-    Dataset<Row> items = saved.table(asked.sparkSession(), "items");
+  private Dataset<Row> lists(
+      Dataset<Row> asked, ALSModel als, SavedInteractions saved, Dataset<Row> offered) {
+    Dataset<Row> factors = als.itemFactors().join(offered.select("id"), "id", "left_semi");
     Dataset<Row> sorted =
         asked
             .repartitionByRange(
@@ -109,8 +130,8 @@ final class RecommendCommand extends ServingCommand {
     List<String> names = List.of(saved.userColumn(), saved.itemColumn());
     UnaryOperator<String> free =
         name -> names.stream().anyMatch(name::equalsIgnoreCase) ? "triptych_" + name : name;
-    return TopLists.exploded(TopLists.of(sorted, als.itemFactors(), items, top))
-        .join(functions.broadcast(items.selectExpr("id AS item", "name")), "item")
+    return TopLists.exploded(TopLists.of(sorted, factors, offered, top))
+        .join(functions.broadcast(offered.selectExpr("id AS item", "name")), "item")
         .select("key", "name", "rank", "score")
         .toDF(names.get(0), names.get(1), free.apply("rank"), free.apply("score"));
   }

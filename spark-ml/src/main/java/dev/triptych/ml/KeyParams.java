@@ -20,8 +20,10 @@ import scala.Option;
 import scala.reflect.ClassTag$;
 import scala.runtime.AbstractFunction1;
 
-/** Turns declared settings into Spark's params, and the values of params into settings. */
-final class KeyParams {
+/**
+ * Turns declared settings into Spark's params, and the values of params into settings. Internal.
+ */
+public final class KeyParams {
   /**
    * It takes the value's type as a {@code ClassTag} in Spark 4.0.0 and as a {@code Class} later.
    */
@@ -62,7 +64,7 @@ final class KeyParams {
   }
 
   /** Returns a new param that takes any string. */
-  static Param<String> ofString(Params owner, String name, String doc) {
+  public static Param<String> ofString(Params owner, String name, String doc) {
     return ofString(owner, name, doc, new IsValid(name));
   }
 

@@ -17,7 +17,7 @@ import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
-/** Scores top-ten lists on test events with MLlib's ranking metrics. */
+/** Scores lists, by default of ten items, on test events with MLlib's ranking metrics. */
 public final class RankingQuality {
   private RankingQuality() {}
 
@@ -28,6 +28,12 @@ public final class RankingQuality {
    */
   public static Map<Metric, Double> of(
       @Nullable ALSModel model, Dataset<Row> training, Dataset<Row> test) {
+    return of(model, training, test, TopItems.USUAL_LENGTH);
+  }
+
+  /** The same for lists of another length. */
+  public static Map<Metric, Double> of(
+      @Nullable ALSModel model, Dataset<Row> training, Dataset<Row> test, int k) {
     Dataset<Row> seen = TopLists.seen(training);
     Dataset<Row> popularity = TopLists.popularity(seen);
     Dataset<Row> none = popularity.selectExpr("id", "array(float(0)) AS features").limit(0);
@@ -35,7 +41,7 @@ public final class RankingQuality {
         TopLists.joined(TopLists.seen(test).toDF("id", "tested"), seen)
             .selectExpr("id", "seen", "array_except(tested, coalesce(seen, array())) AS key")
             .filter("size(key) > 0");
-    int k = TopItems.USUAL_LENGTH;
+
     JavaRDD<Tuple2<List<Integer>, List<Integer>>> lists =
         InternalRows.external(
                 TopLists.of(

@@ -6,6 +6,9 @@ import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.rdd.LocalClasses;
 import dev.triptych.spark.read.SessionSettings;
 import java.util.Arrays;
+import java.util.function.UnaryOperator;
+import org.apache.spark.ml.param.ParamMap;
+import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
@@ -28,6 +31,20 @@ public final class Recommender {
    */
   public static Dataset<Row> recommend(
       ALSModel model, int top, @Nullable Dataset<?> seen, @Nullable Dataset<?> users) {
+    return recommend(model, top, seen, users, null);
+  }
+
+  /**
+   * The same, with candidates.
+   *
+   * @param items null for all items of the model, or rows with its item column
+   */
+  public static Dataset<Row> recommend(
+      ALSModel model,
+      int top,
+      @Nullable Dataset<?> seen,
+      @Nullable Dataset<?> users,
+      @Nullable Dataset<?> items) {
     require(top >= 1, "top: expected at least 1, got %d", top);
     LocalClasses.requireShared(model.userFactors().sparkSession().sparkContext());
     Dataset<Row> asked =
@@ -40,13 +57,15 @@ public final class Recommender {
                         functions.col(model.getUserCol()).as("key"))
                     .distinct(),
                 model.userFactors());
-    Dataset<Row> pairs =
-        seen == null
-            ? null
-            : TopLists.seen(
-                seen.select(
-                    id(seen, "seen", model.getUserCol()).as("user"),
-                    id(seen, "seen", model.getItemCol()).as("item")));
+    Dataset<Row> pairs = seen == null ? null : TopLists.seen(pairs(model, seen, "seen"));
+    UnaryOperator<Dataset<Row>> offered =
+        all ->
+            items == null
+                ? all
+                : all.join(
+                    items.select(id(items, "items", model.getItemCol()).as("id")),
+                    "id",
+                    "left_semi");
     Dataset<Row> lists =
         SessionSettings.during(
             asked.sparkSession(),
@@ -55,14 +74,72 @@ public final class Recommender {
                     pairs == null
                         ? asked.withColumn("seen", functions.lit(null))
                         : TopLists.joined(asked, pairs),
-                    model.itemFactors(),
-                    pairs == null || users == null ? null : TopLists.popularity(pairs),
+                    offered.apply(model.itemFactors()),
+                    pairs == null || users == null
+                        ? null
+                        : offered.apply(TopLists.popularity(pairs)),
                     top));
     return TopLists.exploded(lists).toDF(model.getUserCol(), model.getItemCol(), "rank", "score");
   }
 
+  /**
+   * Returns a model of the users in some rows, whose factors are solved from those rows with the
+   * items fixed. Users without a known item are left out.
+   *
+   * @param history with the model's user and item columns, and the estimator's rating column
+   * @param estimator that fitted the model; null for its parent, which a loaded model lacks
+   */
+  public static ALSModel ofHistory(
+      ALSModel model,
+      Dataset<?> history,
+      org.apache.spark.ml.recommendation.@Nullable ALS estimator) {
+    LocalClasses.requireShared(model.userFactors().sparkSession().sparkContext());
+    Params source = estimator != null ? estimator : model.parent();
+    ALS params = source == null ? null : source.copyValues(new ALS(), ParamMap.empty());
+    String ratingCol = (params == null ? new ALS() : params).getRatingCol();
+    Column rating =
+        ratingCol.isEmpty()
+            ? functions.lit(1f)
+            : numeric(history, "history", ratingCol).cast("float");
+    Column checked =
+        functions
+            .when(functions.abs(rating).leq(Float.MAX_VALUE), rating)
+            .otherwise(
+                functions.raise_error(
+                    functions.lit(
+                        "history: expected finite numbers in "
+                            + ratingCol
+                            + "; drop the other rows")));
+    Dataset<Row> ratings =
+        history
+            .select(
+                id(history, "history", model.getUserCol()).as("user"),
+                id(history, "history", model.getItemCol()).as("item"),
+                checked.as("rating"))
+            .filter("user IS NOT NULL AND item IS NOT NULL");
+    return model.copyValues(
+        SessionSettings.during(
+            history.sparkSession(), () -> NewUsers.of(model, params).model(model.uid(), ratings)),
+        ParamMap.empty());
+  }
+
+  /**
+   * Internal. Returns the model's columns as {@code user} and {@code item}; the argument names the
+   * rows in a message.
+   */
+  public static Dataset<Row> pairs(ALSModel model, Dataset<?> rows, String argument) {
+    return rows.select(
+        id(rows, argument, model.getUserCol()).as("user"),
+        id(rows, argument, model.getItemCol()).as("item"));
+  }
+
   /** Returns the column as integers, or null where a model cannot have that ID. */
   private static Column id(Dataset<?> rows, String argument, String name) {
+    Column whole = numeric(rows, argument, name).try_cast("int");
+    return functions.when(whole.equalTo(functions.col(name)), whole);
+  }
+
+  private static Column numeric(Dataset<?> rows, String argument, String name) {
     require(
         Arrays.stream(rows.schema().fields())
             .anyMatch(
@@ -72,7 +149,6 @@ public final class Recommender {
         argument,
         name,
         rows.schema().simpleString());
-    Column whole = functions.col(name).try_cast("int");
-    return functions.when(whole.equalTo(functions.col(name)), whole);
+    return functions.col(name);
   }
 }

@@ -1,7 +1,10 @@
 package dev.triptych.ml.tuning;
 
+import static dev.triptych.core.InvalidInputException.require;
+
 import dev.triptych.ml.SharedRows;
 import dev.triptych.ml.Trainable;
+import dev.triptych.ml.evaluation.RecommendationEvaluator;
 import dev.triptych.ml.tuning.StageTree.SharedStage;
 import dev.triptych.spark.read.InternalRows;
 import java.util.List;
@@ -66,7 +69,17 @@ final class CandidateGroup {
             tree.lastEstimator(), candidates.stream().map(tree::params).toList(), fold);
     Model<?> fitted = tree.lastEstimator().fit(training(fold), params);
     try {
-      score(candidate, fold.stages(), fitted.copy(params), validation);
+      if (evaluator instanceof RecommendationEvaluator lists) {
+        require(
+            fitted instanceof ALSModel,
+            "evaluator: RecommendationEvaluator expects ALS as the last estimator");
+        double metric =
+            lists.evaluateModel((ALSModel) fitted.copy(params), fold.training(), fold.validation());
+        results.setMetric(
+            candidate, Double.isNaN(metric) ? OptionalDouble.empty() : OptionalDouble.of(metric));
+      } else {
+        score(candidate, fold.stages(), fitted.copy(params), validation);
+      }
     } finally {
       if (results.keepsModels()) {
         results.setModel(candidate, tree.wholeModel(candidate, fold.stages(), fitted));
