@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Optional, Union
 
+from pyspark.ml import Pipeline
 from pyspark.sql import DataFrame, SparkSession
 
 from triptych._cancellation import cancellable
@@ -26,9 +27,10 @@ _VIEW = "triptych_comparison"
 class Comparison:
     """The result of a comparison. Notebooks display it as the report."""
 
-    def __init__(self, spark: SparkSession, done: Any, estimator: Any = None) -> None:
+    def __init__(self, spark: SparkSession, done: Any, estimator: Any = None, before: Optional[list[Any]] = None) -> None:
         self._spark = spark
         self._estimator = estimator
+        self._before = before
         self._done = done
 
     @property
@@ -38,10 +40,11 @@ class Comparison:
 
     @property
     def best_estimator(self) -> Any:
-        """A copy of the compared estimator, as Triptych's class, with the params of the recommended fit."""
+        """A copy of the compared estimator or pipeline, with Triptych's class and the recommended params."""
         if self._estimator is None:
             raise ValueError("best_estimator: this comparison has no estimator; pass estimator= to compare")
-        return self._estimator.copy().setParams(**dict(self._done.bestParams()))
+        best = self._estimator.copy().setParams(**dict(self._done.bestParams()))
+        return best if self._before is None else Pipeline(stages=[*(stage.copy() for stage in self._before), best])
 
     @property
     def failures(self) -> dict[str, str]:
@@ -156,8 +159,8 @@ def _ours(estimator: Any) -> Any:
     if type(estimator) in REPLACEMENTS:
         return estimator._copyValues(REPLACEMENTS[type(estimator)]())
     raise TypeError(
-        "estimator: expected one of Triptych's or its PySpark namesake, got"
-        f" {type(estimator).__name__}; of a pipeline, pass the last stage and transformed rows"
+        "estimator: expected one of Triptych's, its PySpark namesake, or a pipeline that ends with one, got"
+        f" {type(estimator).__name__}"
     )
 
 
@@ -176,31 +179,42 @@ def compare(data: Union[DataFrame, str], estimator: Optional[Any] = None, **opti
     """Trains one problem in three modes, and tells which one to use and why.
 
     data : a DataFrame of raw columns or with a ``features`` vector, or whatever ``compare --data`` takes
-    estimator : one of Triptych's, or its PySpark namesake; its columns, weights and penalty define the problem
+    estimator : one of Triptych's, its PySpark namesake, or a Pipeline that ends with one; its columns, weights and
+        penalty define the problem, and ``test=`` takes a DataFrame that scores its fits
     options : those of the command ``compare`` with underscores, such as ``workers=8``,
         ``modes="sync,async"``, ``slow_worker="2:10x"``; ``ignore_columns=["id"]``; True for those without a value
     """
     spark = classic_session("compare", "save the rows and run the command `triptych compare` on them")
 
-    def run(rows: Any, java_estimator: Any, words: Any) -> Any:
+    def run(words: Any, rows: Any = None, test: Any = None, java_estimator: Any = None) -> Any:
+        comparison = spark._jvm.dev.triptych.cli.Comparison
         with cancellable():
-            return spark._jvm.dev.triptych.cli.Comparison.fromPython(spark._jsparkSession, rows, java_estimator, words)
+            return comparison.fromPython(spark._jsparkSession, rows, test, java_estimator, words)
 
+    before = None
     if estimator is not None:
         if not isinstance(data, DataFrame):
             raise TypeError(f"data: expected a DataFrame with an estimator, got {type(data).__name__}")
+        test = options.pop("test", None)
+        if test is not None and not isinstance(test, DataFrame):
+            raise TypeError(f"test: expected a DataFrame with an estimator, got {type(test).__name__}")
+        if isinstance(estimator, Pipeline) and estimator.getStages():
+            *before, estimator = estimator.getStages()
         estimator = _ours(estimator)
+        # Stages may be written in Python, so the JVM gets their output.
+        features = Pipeline(stages=before or []).fit(data)
         estimator._transfer_params_to_java()
-        done = run(data._jdf, estimator._java_obj, _words(options))
+        test_rows = None if test is None else features.transform(test)._jdf
+        done = run(_words(options), features.transform(data)._jdf, test_rows, estimator._java_obj)
     elif isinstance(data, DataFrame):
         data.createOrReplaceTempView(_VIEW)
         try:
-            done = run(None, None, _words(options | {"data": "table:" + _VIEW}))
+            done = run(_words(options | {"data": "table:" + _VIEW}))
         finally:
             # The public catalog's dropTempView would also uncache the caller's DataFrame.
             spark._jsparkSession.sessionState().catalog().dropTempView(_VIEW)
     else:
-        done = run(None, None, _words(options | {"data": data}))
+        done = run(_words(options | {"data": data}))
     if done.inputSummary():
         print(done.inputSummary())
-    return Comparison(spark, done, estimator)
+    return Comparison(spark, done, estimator, before)

@@ -106,7 +106,7 @@ public final class Comparison {
 
   /** Returns a builder with typed methods for the options. */
   public static ComparisonBuilder builder() {
-    return new ComparisonBuilder(Map.of(), null, null);
+    return new ComparisonBuilder(Map.of(), null, null, null);
   }
 
   /**
@@ -129,36 +129,46 @@ public final class Comparison {
 
   /**
    * Compares the modes of one of Triptych's estimators, or of its MLlib namesake, with its columns,
-   * weights and penalty.
+   * weights and penalty. It may be the last stage of a pipeline.
    *
    * @param options of the comparison itself, such as {@code --budget}
    */
   public static Comparison run(Dataset<?> rows, Estimator<?> estimator, List<String> options) {
-    return run(rows, estimator, options, UnaryOperator.identity());
+    return run(rows, null, estimator, options);
+  }
+
+  /** The same, with rows that score the fits instead of a random holdout. */
+  public static Comparison run(
+      Dataset<?> rows, @Nullable Dataset<?> test, Estimator<?> estimator, List<String> options) {
+    return run(
+        new ComparedEstimator(estimator, rows, test),
+        rows.sparkSession(),
+        options,
+        UnaryOperator.identity());
   }
 
   /** Internal. Runs a comparison whose messages name the arguments of Python's {@code compare}. */
   public static Comparison fromPython(
       SparkSession spark,
       @Nullable Dataset<?> rows,
+      @Nullable Dataset<?> test,
       @Nullable Estimator<?> estimator,
       List<String> options) {
     PythonNames names = new PythonNames(estimator != null);
     try {
       return rows == null || estimator == null
           ? run(spark, parse(options), names)
-          : run(rows, estimator, options, names);
+          : run(new ComparedEstimator(estimator, rows, test), spark, options, names);
     } catch (InvalidInputException | RunStoppedException e) {
       throw new InvalidInputException(names.apply(Triptych.reason(e)), e);
     }
   }
 
   private static Comparison run(
-      Dataset<?> rows,
-      Estimator<?> estimator,
+      ComparedEstimator compared,
+      SparkSession spark,
       List<String> options,
       UnaryOperator<String> spelling) {
-    ComparedEstimator compared = new ComparedEstimator(estimator, rows);
     CommandSpec command = parse(options).spec;
     Set<String> given =
         command.commandLine().getParseResult().matchedOptions().stream()
@@ -166,7 +176,7 @@ public final class Comparison {
             .collect(Collectors.toSet());
     TrainingOptions all = parse(ListUtils.union(compared.options(given), options));
     all.estimator = compared;
-    return run(rows.sparkSession(), all, spelling);
+    return run(spark, all, spelling);
   }
 
   private static TrainingOptions parse(List<String> options) {
@@ -240,7 +250,7 @@ public final class Comparison {
   }
 
   Estimator<?> estimator(Recipe recipe) {
-    return compared().estimator(Objects.requireNonNull(recipe.estimator()));
+    return compared().recommended(Objects.requireNonNull(recipe.estimator()));
   }
 
   /** Returns the params in which {@link #bestEstimator} differs from the compared one, by name. */
@@ -388,7 +398,7 @@ public final class Comparison {
 
   /** The whole report, a page that needs no network. */
   public String report() {
-    return ReportFiles.html(runs);
+    return ReportFiles.html(runs, spelling);
   }
 
   /**
@@ -422,7 +432,7 @@ public final class Comparison {
   public void saveTo(String folder) throws IOException {
     try (ResultFolder target =
         ResultFolder.claim(folder, spark.sessionState().newHadoopConf(), null)) {
-      ReportFiles.write(target.local(), runs);
+      ReportFiles.write(target.local(), runs, spelling);
       target.publish();
     } catch (InvalidInputException e) {
       throw new InvalidInputException(Triptych.reason(e).replaceFirst("^--out", "save"), e);

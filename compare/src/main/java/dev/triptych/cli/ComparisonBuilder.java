@@ -29,9 +29,14 @@ public final class ComparisonBuilder {
   private final Map<String, String> options;
   private final @Nullable Dataset<?> table;
   private final @Nullable Estimator<?> estimator;
+  private final @Nullable Dataset<?> test;
 
   ComparisonBuilder(
-      Map<String, String> options, @Nullable Dataset<?> table, @Nullable Estimator<?> estimator) {
+      Map<String, String> options,
+      @Nullable Dataset<?> table,
+      @Nullable Estimator<?> estimator,
+      @Nullable Dataset<?> test) {
+    this.test = test;
     this.estimator = estimator;
     this.options = options;
     this.table = table;
@@ -39,12 +44,12 @@ public final class ComparisonBuilder {
 
   /** Trains on a catalog dataset, a path, {@code table:NAME} or generated data. */
   public ComparisonBuilder data(String data) {
-    return new ComparisonBuilder(options, null, estimator).option("data", data);
+    return new ComparisonBuilder(options, null, estimator, test).option("data", data);
   }
 
   /** Trains on a DataFrame of raw columns, or with a {@code features} vector. */
   public ComparisonBuilder data(Dataset<?> rows) {
-    return new ComparisonBuilder(options, rows, estimator);
+    return new ComparisonBuilder(options, rows, estimator, test);
   }
 
   /**
@@ -52,7 +57,12 @@ public final class ComparisonBuilder {
    * params define the problem; see {@link Comparison#bestEstimator}.
    */
   public ComparisonBuilder estimator(Estimator<?> compared) {
-    return new ComparisonBuilder(options, table, compared);
+    return new ComparisonBuilder(options, table, compared, test);
+  }
+
+  /** Scores the fits of an estimator on these rows, instead of a random holdout. */
+  public ComparisonBuilder test(Dataset<?> rows) {
+    return new ComparisonBuilder(options, table, estimator, rows);
   }
 
   public ComparisonBuilder modes(Mode... modes) {
@@ -78,7 +88,7 @@ public final class ComparisonBuilder {
   public ComparisonBuilder option(String name, String value) {
     Map<String, String> changed = new LinkedHashMap<>(options);
     changed.put(name, value);
-    return new ComparisonBuilder(changed, table, estimator);
+    return new ComparisonBuilder(changed, table, estimator, test);
   }
 
   /**
@@ -91,11 +101,14 @@ public final class ComparisonBuilder {
         options.entrySet().stream()
             .map(each -> "--" + each.getKey() + "=" + each.getValue())
             .toList();
+    require(
+        test == null || estimator != null,
+        "test: expected an estimator beside a DataFrame of test rows");
     if (table == null) {
       require(estimator == null, "estimator: expected a DataFrame as the data");
       return Comparison.run(spark, words);
     } else if (estimator != null) {
-      return Comparison.run(table, estimator, words);
+      return Comparison.run(table, test, estimator, words);
     }
     String view = "triptych_" + UUID.randomUUID().toString().substring(0, 8);
     table.createOrReplaceTempView(view);

@@ -66,6 +66,12 @@ final class LiveRun implements Progress.Step {
   }
 
   @Override
+  public Progress.Step inThisThread() {
+    display.adopt();
+    return this;
+  }
+
+  @Override
   public void close() {
     display.close();
   }

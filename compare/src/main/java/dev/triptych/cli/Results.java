@@ -9,7 +9,6 @@ import dev.triptych.core.metrics.Scorecard;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.virtual.Costs;
-import dev.triptych.experiment.ComparisonKeys;
 import dev.triptych.experiment.Experiment;
 import dev.triptych.experiment.ExperimentRunner;
 import dev.triptych.experiment.LoadedProblem;
@@ -89,6 +88,10 @@ final class Results implements ResultSink {
     Supplier<LoadedProblem> refit = problem.refit();
     if (refit == null || file.runs().stream().anyMatch(RunsFile.Run::diverged)) {
       return;
+    } else if (file.fits() != null
+        && (file.usesSample() || runner.budget().isStopped() || firstFailure != null)) {
+      tested.forEach((label, trained) -> save(label, problem, trained));
+      return;
     }
     try (LoadedProblem whole = refit.get()) {
       if (problem.log() == null && whole.problem().lambda() != problem.problem().lambda()) {
@@ -98,8 +101,7 @@ final class Results implements ResultSink {
       }
       RunsFile unused =
           runner.run(
-              experiment.with(
-                  experiment.settings().withoutCheckpoints().with(ComparisonKeys.SEEDS, 1)),
+              experiment.ofSavedModels(),
               whole,
               new ResultSink() {
                 @Override

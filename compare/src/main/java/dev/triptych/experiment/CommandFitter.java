@@ -9,6 +9,7 @@ import dev.triptych.core.training.TrainingRun;
 import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.spark.ProgressListener;
 import dev.triptych.spark.data.EncodedRows;
+import dev.triptych.spark.evaluate.ValidationRows;
 import dev.triptych.spark.rdd.Broadcasts;
 import dev.triptych.spark.read.Holdout;
 import java.util.Arrays;
@@ -31,6 +32,9 @@ final class CommandFitter implements Fitter, AutoCloseable {
   private final LoadedProblem problem;
   private final @Nullable EncodedRows all;
   private final Reload reload;
+  private double share = 1;
+  private double partOfWarmUp = 1;
+  private @Nullable EncodedRows sample;
   private EncodedRows.@Nullable Split warmUp;
 
   CommandFitter(
@@ -52,9 +56,36 @@ final class CommandFitter implements Fitter, AutoCloseable {
   }
 
   @Override
-  public void splitWarmUp(double share) {
-    warmUp =
-        Objects.requireNonNull(all).split(new Holdout(1 - share, loader.experiment().seed() + 1));
+  public boolean canSample() {
+    return all != null;
+  }
+
+  @Override
+  public void restrict(double ofRows, double ofWarmUp) {
+    release();
+    share = ofRows;
+    partOfWarmUp = ofWarmUp;
+  }
+
+  @Override
+  public void prepare() {
+    long seed = loader.experiment().seed();
+    if (share < 1 && sample == null) {
+      sample = Objects.requireNonNull(all).without(new Holdout(1 - share, seed + 2));
+    }
+    if (partOfWarmUp < 1 && warmUp == null) {
+      warmUp = Objects.requireNonNull(rows()).split(new Holdout(1 - partOfWarmUp, seed + 1));
+    }
+  }
+
+  private @Nullable EncodedRows rows() {
+    return sample != null ? sample : all;
+  }
+
+  @Override
+  public LoadedProblem sampled() {
+    prepare();
+    return reload.apply(loader.withNewNotes(), rows()).withoutOptimum();
   }
 
   @Override
@@ -63,7 +94,7 @@ final class CommandFitter implements Fitter, AutoCloseable {
     Variant variant = setup.variant();
     Experiment training = setup.timed();
     LoadedProblem own =
-        reload.apply(loader.of(training), isWarmUp && warmUp != null ? warmUp.training() : all);
+        reload.apply(loader.of(training), isWarmUp && warmUp != null ? warmUp.training() : rows());
     try (own;
         VariantTrainer trainer = new VariantTrainer(training, own, sink)) {
       Trained trained = trainer.fit(variant, repetition, true, progress);
@@ -87,14 +118,20 @@ final class CommandFitter implements Fitter, AutoCloseable {
     }
     Broadcast<double[]> weights =
         JavaSparkContext.fromSparkContext(rows.context()).broadcast(run.weights());
-    return Broadcasts.destroyAfter(
-            weights,
-            () ->
-                rows.aggregate(
-                    new FoldedLoss(),
-                    (sums, block) -> add(sums, block, model, weights.value()),
-                    FoldedLoss::merge))
-        .quality("loss", mean -> mean);
+    FitQuality loss =
+        Broadcasts.destroyAfter(
+                weights,
+                () ->
+                    rows.aggregate(
+                        new FoldedLoss(),
+                        (sums, block) -> add(sums, block, model, weights.value()),
+                        FoldedLoss::merge))
+            .quality("loss", mean -> mean);
+    return loss == null
+        ? null
+        : loss.with(
+            Metric.usualFor(model.labelKind()),
+            ValidationRows.evaluate(model, run.weights(), rows).metric());
   }
 
   private static FoldedLoss add(
@@ -110,11 +147,20 @@ final class CommandFitter implements Fitter, AutoCloseable {
     return sums;
   }
 
-  @Override
-  public void close() {
+  private void release() {
     if (warmUp != null) {
       warmUp.training().close();
     }
+    if (sample != null) {
+      sample.close();
+    }
+    warmUp = null;
+    sample = null;
+  }
+
+  @Override
+  public void close() {
+    release();
     problem.close();
   }
 }

@@ -24,6 +24,7 @@ import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.RawTable;
 import dev.triptych.spark.read.RowLimit;
 import dev.triptych.spark.table.InputSchema;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -38,17 +39,22 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.spark.ml.Estimator;
+import org.apache.spark.ml.Pipeline;
+import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.param.Param;
 import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.jspecify.annotations.Nullable;
 
 /** An estimator whose modes are compared on a dataset. Not thread-safe. */
 public final class ComparedEstimator {
   private final ModeParams<?> given;
   private final Dataset<Row> table;
+  private final @Nullable Dataset<Row> test;
+  private final @Nullable Pipeline pipeline;
   private final Map<String, String> refusals = new LinkedHashMap<>();
 
   // What makes sync mode use a trainer where a direct solver is the default.
@@ -56,20 +62,35 @@ public final class ComparedEstimator {
   private final Map<Mode, List<Decision>> directPlans = new EnumMap<>(Mode.class);
   private final Map<String, Map<String, Object>> paramsByCall = new HashMap<>();
 
-  /** Copies one of Triptych's estimators, or the params of its MLlib namesake. */
-  public ComparedEstimator(Estimator<?> estimator, Dataset<?> rows) {
+  /**
+   * Copies one of Triptych's estimators, or the params of its MLlib namesake. Of a pipeline that
+   * ends with one, the other stages are fitted once.
+   */
+  public ComparedEstimator(Estimator<?> compared, Dataset<?> rows, @Nullable Dataset<?> testRows) {
+    pipeline = compared instanceof Pipeline whole && whole.getStages().length > 0 ? whole : null;
+    PipelineStage last =
+        pipeline == null ? compared : pipeline.getStages()[pipeline.getStages().length - 1];
     Params ours =
-        estimator instanceof Trainable<?>
-            ? estimator.copy(ParamMap.empty())
-            : Trainable.named(estimator.getClass().getName());
+        last instanceof Trainable<?>
+            ? last.copy(ParamMap.empty())
+            : Trainable.named(last.getClass().getName());
     if (ours == null) {
       throw new InvalidInputException(
-          "estimator: expected one of Triptych's or its MLlib namesake, got %s; of a pipeline, pass the last stage and transformed rows"
-              .formatted(estimator.getClass().getSimpleName()));
+          "estimator: expected one of Triptych's, its MLlib namesake, or a pipeline that ends with one, got %s"
+              .formatted(last.getClass().getSimpleName()));
     }
-    given = (ModeParams<?>) estimator.copyValues(ours, ParamMap.empty());
-    table = rows.toDF();
-    ((PipelineStage) given).transformSchema(rows.schema());
+    given = (ModeParams<?>) last.copyValues(ours, ParamMap.empty());
+    PipelineStage[] before =
+        pipeline == null
+            ? new PipelineStage[0]
+            : Arrays.copyOf(pipeline.getStages(), pipeline.getStages().length - 1);
+    PipelineModel features = new Pipeline().setStages(before).fit(rows);
+    table = features.transform(rows);
+    test = testRows == null ? null : features.transform(testRows);
+    ((PipelineStage) given).transformSchema(table.schema());
+    if (test != null) {
+      ((PipelineStage) given).transformSchema(test.schema());
+    }
   }
 
   /** Returns the options that follow from the params, except those that the user has given. */
@@ -125,6 +146,9 @@ public final class ComparedEstimator {
     require(
         experiment.timesWholeFits() || !experiment.modes().contains(Mode.MLLIB),
         "--modes mllib: an estimator is compared with MLlib's only in whole fits; omit mllib, or the target, stragglers and --no-whole-fits");
+    require(
+        test == null || experiment.timesWholeFits(),
+        "test: an estimator is tested only in whole fits; omit the test rows, or the target, stragglers and --no-whole-fits");
     InputNotes notes = new InputNotes();
     RawTable all = RawTable.of("DataFrame", table);
     RawTable sample =
@@ -135,13 +159,6 @@ public final class ComparedEstimator {
             .apply(all, notes::sampled);
     Dataset<Row> rows =
         notes.sample() == null ? table : sample.rows().drop(RawTable.STATUS).toDF(table.columns());
-    ModeParams<?> own = (ModeParams<?>) given.copy(ParamMap.empty());
-    own.clear(own.checkpointDir()).clear(own.resumeFrom());
-    own.setNumWorkers(workers.value());
-    own.setSeed(experiment.seed());
-    if (experiment.epochs() != null && own.iteratesInEpochs()) {
-      own.set("maxIter", (int) Math.ceil(experiment.epochs()));
-    }
     boolean caches = experiment.timesWholeFits() && !rows.storageLevel().isValid();
     Runnable uncache =
         () -> {
@@ -149,24 +166,52 @@ public final class ComparedEstimator {
             rows.unpersist(false);
           }
         };
-    Fitting<?> fitting = null;
     try {
-      fitting = ((Trainable<?>) own).open(caches ? rows.cache() : rows);
-      LoadedProblem loaded =
-          loaded(experiment, problem(experiment, own, fitting, notes), fitting, notes, workers);
+      // An unknown share counts as a tiny one.
+      double share =
+          notes.sample() == null ? 1 : Objects.requireNonNullElse(notes.sampleShare(), 0.0);
+      LoadedProblem loaded = open(experiment, caches ? rows.cache() : rows, share, notes, workers);
+      EstimatorFitter fitter = new EstimatorFitter(this, experiment, rows, share, workers);
       return loaded.with(
           () -> {
             loaded.close();
+            fitter.close();
             uncache.run();
           },
-          new EstimatorFitter(this, experiment, rows));
+          fitter);
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
-      if (fitting != null) {
-        fitting.close();
-      }
       uncache.run();
       throw e;
     }
+  }
+
+  /** Returns the problem of some rows, which are this share of all. */
+  LoadedProblem open(
+      Experiment experiment,
+      Dataset<Row> rows,
+      double share,
+      InputNotes notes,
+      Choice<Integer> workers) {
+    ModeParams<?> own = (ModeParams<?>) given.copy(ParamMap.empty());
+    own.clear(own.checkpointDir()).clear(own.resumeFrom());
+    own.setNumWorkers(workers.value());
+    own.setSeed(experiment.seed());
+    if (experiment.epochs() != null && own.iteratesInEpochs()) {
+      own.set("maxIter", (int) Math.ceil(experiment.epochs()));
+    }
+    ((Trainable<?>) own).adaptToSample(share);
+    Fitting<?> fitting = ((Trainable<?>) own).open(rows);
+    try {
+      return loaded(experiment, problem(experiment, own, fitting, notes), fitting, notes, workers);
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      fitting.close();
+      throw e;
+    }
+  }
+
+  /** Returns the rows that score the whole fits, or null to hold out some. */
+  @Nullable Dataset<Row> test() {
+    return test;
   }
 
   Mode mode() {
@@ -325,8 +370,18 @@ public final class ComparedEstimator {
     return ValidationColumn.training(given, rows);
   }
 
+  /** Returns what was compared, with the params of a recommended call. */
+  public Estimator<?> recommended(String call) {
+    if (pipeline == null) {
+      return estimator(call);
+    }
+    PipelineStage[] stages = pipeline.copy(ParamMap.empty()).getStages();
+    stages[stages.length - 1] = estimator(call);
+    return new Pipeline().setStages(stages);
+  }
+
   /** Returns a new estimator for a recommended call. */
-  public Estimator<?> estimator(String call) {
+  Estimator<?> estimator(String call) {
     Params copy = given.copy(ParamMap.empty());
     params(call).forEach(copy::set);
     return (Estimator<?>) copy;

@@ -1,6 +1,6 @@
 package dev.triptych.experiment;
 
-import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.plan.Choice;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
@@ -9,10 +9,12 @@ import dev.triptych.experiment.Fitter.Setup;
 import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
+import dev.triptych.ml.Trainable;
 import dev.triptych.ml.settings.Keys;
 import dev.triptych.ml.training.FitClock;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
+import dev.triptych.spark.read.InputNotes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,25 +23,37 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.Model;
+import org.apache.spark.ml.param.ParamMap;
 import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
-import org.jspecify.annotations.Nullable;
 
 /** Calls an estimator's {@code fit} on cached rows. Not thread-safe. */
-final class EstimatorFitter implements Fitter {
+final class EstimatorFitter implements Fitter, AutoCloseable {
   private final ComparedEstimator compared;
   private final Experiment experiment;
   private final Dataset<Row> rows;
-  private Dataset<Row> ofWarmUp;
-  private @Nullable Dataset<Row> heldOut;
+  private final double loadedShare;
+  private final Choice<Integer> workers;
+  private double share = 1;
+  private double partOfWarmUp = 1;
+  private Dataset<Row> sample;
+  private boolean isCached = true;
 
-  EstimatorFitter(ComparedEstimator compared, Experiment experiment, Dataset<Row> rows) {
+  /** Takes rows that are this share of the user's. */
+  EstimatorFitter(
+      ComparedEstimator compared,
+      Experiment experiment,
+      Dataset<Row> rows,
+      double loadedShare,
+      Choice<Integer> workers) {
     this.compared = compared;
     this.experiment = experiment;
     this.rows = rows;
-    this.ofWarmUp = rows;
+    this.loadedShare = loadedShare;
+    this.workers = workers;
+    this.sample = rows;
   }
 
   @Override
@@ -49,54 +63,84 @@ final class EstimatorFitter implements Fitter {
 
   @Override
   public boolean hasTestSet() {
-    return false;
+    return compared.test() != null;
   }
 
   @Override
-  public void splitWarmUp(double share) {
-    // The rows may themselves be a sample that was drawn with the same seed.
-    Column draw = functions.rand(new SplittableRandom(experiment.seed()).nextLong());
-    ofWarmUp = rows.filter(draw.lt(share));
-    heldOut = rows.filter(draw.geq(Math.max(share, 1 - share)));
+  public boolean canSample() {
+    return true;
+  }
+
+  @Override
+  public void restrict(double ofRows, double ofWarmUp) {
+    close();
+    share = ofRows;
+    partOfWarmUp = ofWarmUp;
+    String unit = compared.given().sampledColumn();
+    Column draw =
+        unit == null
+            ? draw(2)
+            : functions
+                .pmod(
+                    functions.xxhash64(rows.col(unit), functions.lit(experiment.seed())),
+                    functions.lit(1 << 30))
+                .divide(1 << 30);
+    sample = share < 1 ? rows.filter(draw.lt(share)).cache() : rows;
+    isCached = share == 1;
+  }
+
+  /** The rows may themselves be a sample that was drawn with the seed. */
+  private Column draw(int number) {
+    return functions.rand(new SplittableRandom(experiment.seed() + number).nextLong());
+  }
+
+  @Override
+  public void prepare() {
+    if (!isCached) {
+      long unused = sample.count();
+      isCached = true;
+    }
+  }
+
+  @Override
+  public LoadedProblem sampled() {
+    return compared.open(experiment, sample, loadedShare * share, new InputNotes(), workers);
   }
 
   @Override
   public Result fit(
       Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress) {
     Mode mode = setup.variant().mode();
-    if (mode == Mode.MLLIB) {
-      return fitByMllib(experiment.seed() + repetition, isWarmUp ? ofWarmUp : rows);
-    }
-    String call = compared.call(mode, params(setup), experiment);
-    Estimator<?> estimator = compared.estimator(call);
-    ModeParams<?> params = (ModeParams<?>) estimator;
+    boolean splits = isWarmUp && partOfWarmUp < 1;
+    Dataset<Row> training = splits ? sample.filter(draw(1).lt(partOfWarmUp)) : sample;
+    Dataset<Row> heldOut = splits ? sample.filter(draw(1).geq(partOfWarmUp)) : compared.test();
+    String call = mode == Mode.MLLIB ? null : compared.call(mode, params(setup), experiment);
+    Trainable<?> own =
+        (Trainable<?>)
+            (call == null ? compared.given().copy(ParamMap.empty()) : compared.estimator(call));
+    own.adaptToSample(loadedShare * share);
+    ModeParams<?> params = (ModeParams<?>) own;
     params.clear(params.checkpointDir()).clear(params.resumeFrom());
-    params.setSeed(params.getSeed() + repetition);
+    params.setSeed(experiment.seed() + repetition);
     Optional.ofNullable(setup.timed().numReplicas()).ifPresent(params::setNumReplicas);
-    Model<?> model = estimator.fit(isWarmUp ? ofWarmUp : rows);
+    Model<?> model = call == null ? fitByMllib(own, training) : ((Estimator<?>) own).fit(training);
     TrainingRun run = RunSummary.find(model);
     return new Result(
         new Trained(run != null ? run : direct(mode, params.getSeed()), null, null),
         new Recipe(null, call, List.of()),
-        () -> quality(model));
+        () -> heldOut == null ? null : own.quality(model, training, heldOut));
   }
 
-  /** The baseline is never recommended. */
-  private Result fitByMllib(long seed, Dataset<Row> data) {
-    Estimator<?> estimator = compared.given().mllib();
-    if (estimator.hasParam("seed")) {
-      estimator.set("seed", seed);
-    }
+  private Model<?> fitByMllib(Trainable<?> own, Dataset<Row> training) {
     FitClock.begin(FitClock.Stage.TRAINING);
-    Model<?> model = estimator.fit(compared.trainingRows(data));
-    return new Result(
-        new Trained(direct(Mode.MLLIB, seed), null, null),
-        new Recipe(null, null, List.of()),
-        () -> quality(model));
+    return own.mllib().fit(compared.trainingRows(training));
   }
 
-  private @Nullable FitQuality quality(Model<?> model) {
-    return heldOut == null ? null : compared.given().quality(model, ofWarmUp, heldOut);
+  @Override
+  public void close() {
+    if (share < 1) {
+      sample.unpersist(false);
+    }
   }
 
   /** Returns what differs from the estimator as given. */

@@ -355,9 +355,12 @@ public record Experiment(
         .with(SAVES_MODELS, false);
   }
 
-  /** Returns the same experiment, neither saved in checkpoints nor resumed. */
-  public Experiment withoutCheckpoints() {
-    return with(settings.withoutCheckpoints());
+  /**
+   * Returns one untimed training of each variant, which is neither saved in checkpoints nor
+   * resumed.
+   */
+  public Experiment ofSavedModels() {
+    return with(settings.withoutCheckpoints().with(COMPARES, false).with(SEEDS, 1).without(BUDGET));
   }
 
   /** Returns the same simulation on another network. */

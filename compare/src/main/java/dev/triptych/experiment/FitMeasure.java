@@ -1,6 +1,8 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.metrics.FitQuality;
+import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
@@ -22,28 +24,35 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Executors;
+import java.util.Optional;
 import org.apache.commons.collections4.ListUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times whole fits, from the call to the model. Each candidate warms up on most of the rows and is
- * scored on the rest. Its timed fits then have all rows and the user's seed, as the user's next fit
- * does.
+ * Times whole fits, from the call to the model. Each candidate warms up on most rows of a sample,
+ * and is scored on the rest. The sample grows while there is time. Timed fits then have all of its
+ * rows and the user's seed, as the user's next fit does.
  */
 final class FitMeasure implements Trials.Measure {
   private static final double WARM_UP_ROWS = 0.8;
-
-  /** If the first warm-up takes this share of the budget, all start over on fewer rows. */
-  private static final double MAX_FIRST_SHARE = 0.6;
-
-  private static final double FEWER_ROWS = 0.1;
 
   /** Fewer rows say nothing about a model's quality or time. */
   private static final int MIN_PART = 20;
 
   /** Of the budget; fits take from it only while the advice or its time is open. */
   private static final double RACE_SHARE = 0.5;
+
+  /** Of the budget; kept for the runs with the same optimizer. */
+  private static final double RESERVED_SHARE = 0.25;
+
+  /**
+   * By this share of the budget, plus the time of loading, the first round of each kind may end
+   * late.
+   */
+  private static final double MAX_OVERRUN = 0.12;
+
+  /** The time of a race, in rounds of whole fits on the same rows. */
+  private static final double ROUNDS_PER_RACE = 3;
 
   /** How many times as long as the advised candidate a warm-up may take. */
   private static final double PATIENCE = 10;
@@ -78,7 +87,15 @@ final class FitMeasure implements Trials.Measure {
     }
   }
 
-  private record Timed(Fitter.Result result, TrainingRun run, Map<String, Double> stages) {}
+  private record Timed(
+      Fitter.Result result,
+      TrainingRun run,
+      Map<String, Double> stages,
+      @Nullable FitQuality quality) {
+    double seconds() {
+      return stages.values().stream().mapToDouble(Double::doubleValue).sum();
+    }
+  }
 
   private final Trials trials;
   private final TimeBudget budget;
@@ -87,11 +104,18 @@ final class FitMeasure implements Trials.Measure {
   private final RunLog log;
   private final Fitter fitter;
   private final FitLayouts layouts;
+  private final boolean hasTestSet;
 
   // By label.
   private final Map<String, Entry> entries = new LinkedHashMap<>();
   private Scheduler scheduler = new Scheduler(List.of(), false);
+  private final SampleSizes sizes = new SampleSizes();
+  private final List<WholeFits.Sample> smaller = new ArrayList<>();
+  private double share = 1;
   private double warmUpShare = 1;
+  private @Nullable Double raceShare;
+  private double reserved;
+  private double maxOverrun;
   private double secondsForRace;
   private int numRounds;
 
@@ -103,6 +127,7 @@ final class FitMeasure implements Trials.Measure {
     this.problem = trials.problem;
     this.log = trials.log;
     this.fitter = fitter;
+    this.hasTestSet = trials.prepare(fitter::hasTestSet);
     this.layouts = new FitLayouts(experiment, problem, trials.runner.spark().sparkContext());
     Variant.all(experiment).stream()
         .filter(each -> !each.slowed())
@@ -117,33 +142,135 @@ final class FitMeasure implements Trials.Measure {
   @Override
   public List<Variant> warmUp() {
     double atFirst = budget.trainingSecondsLeft();
-    trials.runner.progress().announce("whole fits: warm-up");
-    if (!trials.prepare(fitter::hasTestSet) && canSplit(1 - WARM_UP_ROWS)) {
-      split(WARM_UP_ROWS);
+    boolean reserves = !raced().isEmpty() && Double.isFinite(atFirst);
+    reserved = reserves ? RESERVED_SHARE * atFirst : 0;
+    secondsForRace = reserves ? RACE_SHARE * atFirst : 0;
+    maxOverrun =
+        budget.isLimited() ? budget.secondsUsed() + MAX_OVERRUN * budget.totalSeconds() : 0;
+    budget.overrun(maxOverrun);
+    Map<Entry, TrainingRun> runs = warmUpOnFirstSample();
+    budget.overrun(0);
+    reserved = reserves ? Math.max(reserved, sizes.measured(share)) : 0;
+    for (Double next = nextShare(); next != null && grow(next, runs); ) {
+      next = nextShare();
     }
-    Deque<Entry> waiting = new ArrayDeque<>(entries.values());
+    // The baseline and further layouts do not limit the sample.
+    Deque<Entry> waiting =
+        new ArrayDeque<>(
+            entries.values().stream().filter(each -> each.variant.mode() == Mode.MLLIB).toList());
+    runs.forEach(
+        (entry, run) ->
+            Optional.ofNullable(layouts.onAllExecutors(entry.variant, run))
+                .ifPresent(wider -> waiting.add(add(wider, entry))));
     while (!waiting.isEmpty()) {
       Entry entry = waiting.remove();
-      if (entry.usual != null && !affordsAnother(ranking(), budget.trainingSecondsLeft())) {
-        continue;
-      }
-      TrainingRun run =
-          log.isEmpty() ? firstWarmUp(entry) : fit(entry, 0, secondsForWarmUp(waiting.size() + 1));
-      Setup wider =
-          run == null || entry.usual != null ? null : layouts.onAllExecutors(entry.variant, run);
-      if (wider != null) {
-        waiting.add(add(wider, entry));
+      if (entry.timings.isEmpty()
+          && (entry.usual == null || affordsAnother(ranking(), secondsLeft()))) {
+        fit(entry, 0, secondsForWarmUp(waiting.size() + 1, secondsLeft()));
       }
     }
-    // If a candidate could not even warm up, the advice needs all the remaining time.
-    boolean isShort =
-        log.isEmpty() || ranking().open().stream().anyMatch(each -> each.timings().isEmpty());
-    secondsForRace =
-        isShort || raced().isEmpty() || Double.isInfinite(atFirst) ? 0 : RACE_SHARE * atFirst;
     List<Variant> warm =
         ranking().finished().stream().map(each -> entry(each.label()).variant).toList();
     scheduler = new Scheduler(warm, false);
     return warm;
+  }
+
+  /** Returns the seconds that whole fits may still take. */
+  private double secondsLeft() {
+    return budget.trainingSecondsLeft() - reserved;
+  }
+
+  /** Returns the run of each mode that has finished. */
+  private Map<Entry, TrainingRun> warmUpOnFirstSample() {
+    List<Entry> modes =
+        entries.values().stream().filter(each -> each.variant.mode() != Mode.MLLIB).toList();
+    double work =
+        CostModel.passWork(
+            problem.objective().model(), problem.data().numStored(), problem.data().numRows());
+    restrict(
+        budget.isLimited() && fitter.canSample() && !modes.isEmpty()
+            ? SampleSizes.first(work, problem.facts().rows())
+            : 1);
+    Map<Entry, TrainingRun> runs = new LinkedHashMap<>();
+    double seconds = 0;
+    for (Entry entry : modes) {
+      double left = budget.trainingSecondsLeft();
+      Timed timed =
+          log.isEmpty()
+              ? firstWarmUp(entry)
+              : fit(entry, 0, secondsForWarmUp(modes.size() - modes.indexOf(entry), left));
+      if (timed != null) {
+        runs.put(entry, timed.run);
+        seconds += timed.seconds();
+      }
+    }
+    sizes.record(share, seconds);
+    return runs;
+  }
+
+  /**
+   * A sample that cannot be fitted, for example for lack of a class, is replaced by a larger one.
+   */
+  private @Nullable Timed firstWarmUp(Entry entry) {
+    Timed timed = attempt(entry, 0, budget.trainingSecondsLeft(), share < 1);
+    if (timed == null
+        && share < 1
+        && budget.trainingSecondsLeft() > 0
+        && !log.hasFailed(entry.variant)) {
+      restrict(SampleSizes.after(share));
+      return firstWarmUp(entry);
+    }
+    return record(entry, 0, timed, budget.totalSeconds());
+  }
+
+  /** A mode that was stopped on this sample would not finish a larger one. */
+  private @Nullable Double nextShare() {
+    boolean isComplete =
+        entries.values().stream()
+            .allMatch(each -> each.variant.mode() == Mode.MLLIB || log.indexOf(each.variant) >= 0);
+    return isComplete && !log.isEmpty() ? sizes.next(secondsLeft()) : null;
+  }
+
+  /** Warms up on a larger sample, which replaces the current one only if every mode finishes. */
+  private boolean grow(double larger, Map<Entry, TrainingRun> runs) {
+    double before = share;
+    Map<String, Double> seconds = new LinkedHashMap<>();
+    runs.keySet()
+        .forEach(entry -> seconds.put(entry.variant.label(), entry.timings.get(0).seconds()));
+    WholeFits.Sample sample = new WholeFits.Sample(warmUpShare, seconds);
+    restrict(larger);
+    Map<Entry, Timed> results = new LinkedHashMap<>();
+    for (Entry entry : runs.keySet()) {
+      Timed timed = attempt(entry, 0, secondsLeft() - sizes.secondsOfRound(), true);
+      if (timed == null) {
+        restrict(before);
+        return false;
+      }
+      results.put(entry, timed);
+    }
+    smaller.add(sample);
+    results.forEach(
+        (entry, timed) -> runs.put(entry, Objects.requireNonNull(record(entry, 0, timed, 0)).run));
+    sizes.record(share, results.values().stream().mapToDouble(Timed::seconds).sum());
+    return true;
+  }
+
+  private void restrict(double sample) {
+    // Loading has already held out the test ratings of the command line.
+    boolean splits =
+        problem.log() == null
+            && (1 - WARM_UP_ROWS) * sample * (double) problem.facts().rows()
+                >= Math.max(MIN_PART, experiment.workers())
+            && !hasTestSet;
+    share = sample;
+    warmUpShare = splits ? WARM_UP_ROWS * sample : sample;
+    fitter.restrict(sample, splits ? WARM_UP_ROWS : 1);
+    trials
+        .runner
+        .progress()
+        .announce(
+            "whole fits: warm-up"
+                + (sample < 1 ? " on " + Choice.number(100 * sample) + "% of the rows" : ""));
   }
 
   /** Returns true if one more warm-up leaves time for two warm fits of each candidate so far. */
@@ -158,38 +285,15 @@ final class FitMeasure implements Trials.Measure {
     return latest.round() == 0 ? WARM_SHARE * latest.seconds() : latest.seconds();
   }
 
-  private @Nullable TrainingRun firstWarmUp(Entry entry) {
-    if (warmUpShare > FEWER_ROWS && canSplit(FEWER_ROWS)) {
-      TrainingRun run = fit(entry, 0, MAX_FIRST_SHARE * budget.trainingSecondsLeft());
-      if (run != null || log.hasFailed(entry.variant)) {
-        return run;
-      }
-      split(FEWER_ROWS);
-    }
-    return fit(entry, 0, budget.trainingSecondsLeft());
-  }
-
-  /** Loading has already held out the test ratings of the command line. */
-  private boolean canSplit(double smallerShare) {
-    return problem.log() == null
-        && smallerShare * (double) problem.facts().rows()
-            >= Math.max(MIN_PART, experiment.workers());
-  }
-
-  private void split(double share) {
-    trials.prepare(Executors.callable(() -> fitter.splitWarmUp(share)));
-    warmUpShare = share;
-  }
-
   /** Leaves time for a warm fit of the leader, and does not cut a rival short of its time. */
-  private double secondsForWarmUp(int numWaiting) {
+  private double secondsForWarmUp(int numWaiting, double left) {
+    if (Double.isInfinite(left) || log.isEmpty()) {
+      return left;
+    }
     double leader = ranking().advised().seconds();
-    double left = budget.trainingSecondsLeft();
-    return Double.isInfinite(left)
-        ? left
-        : Math.min(
-            Math.max(MIN_PATIENCE_SECONDS, PATIENCE * leader),
-            Math.max(leader, (left - leader) / numWaiting));
+    return Math.min(
+        Math.max(MIN_PATIENCE_SECONDS, PATIENCE * leader),
+        Math.max(leader, (left - leader) / numWaiting));
   }
 
   @Override
@@ -197,6 +301,7 @@ final class FitMeasure implements Trials.Measure {
     if (log.isEmpty()) {
       return null;
     }
+    budget.overrun(numRounds == 0 ? maxOverrun : 0);
     Map<Variant, Need> needs = new LinkedHashMap<>();
     needs(ranking(), numRounds++)
         .forEach(
@@ -204,8 +309,9 @@ final class FitMeasure implements Trials.Measure {
               needs.put(entry(candidate.label()).variant, need);
               scheduler.expect(entry(candidate.label()).variant, cost(candidate));
             });
-    double left = budget.trainingSecondsLeft();
-    return needs.isEmpty() ? null : scheduler.next(needs, left, left - secondsForRace);
+    return needs.isEmpty()
+        ? null
+        : scheduler.next(needs, secondsLeft(), budget.trainingSecondsLeft() - secondsForRace);
   }
 
   /**
@@ -257,46 +363,64 @@ final class FitMeasure implements Trials.Measure {
   @Override
   public void time(Variant variant, Round round) {
     if (!log.hasFailed(variant)) {
-      fit(entry(variant.label()), round.repetition() + 1, budget.trainingSecondsLeft());
+      fit(entry(variant.label()), round.repetition() + 1, secondsLeft() + reserved / 2);
     }
   }
 
   /** Times and records one fit; round 0 is the warm-up. Returns null unless it has finished. */
-  private @Nullable TrainingRun fit(Entry entry, int round, double maxSeconds) {
+  private @Nullable Timed fit(Entry entry, int round, double maxSeconds) {
     double allowed = Math.min(maxSeconds, budget.trainingSecondsLeft());
-    if (allowed <= 0) {
-      return null;
-    }
+    return allowed <= 0
+        ? null
+        : record(entry, round, attempt(entry, round, allowed, false), allowed);
+  }
+
+  private int repetition(int round) {
+    return experiment.isAdaptive() ? 0 : Math.max(0, round - 1);
+  }
+
+  /**
+   * Returns null unless the fit has finished.
+   *
+   * @param mayRefuse whether invalid input ends only this fit, and not the mode
+   */
+  private @Nullable Timed attempt(Entry entry, int round, double seconds, boolean mayRefuse) {
+    String title = entry.variant.label() + (round == 0 ? ", warm-up" : ", whole fit " + round);
+    return trials.attempt(
+        entry.variant,
+        title,
+        round > 0,
+        seconds,
+        step -> {
+          try {
+            return timed(entry, round, repetition(round), step);
+          } catch (IllegalArgumentException e) {
+            if (mayRefuse) {
+              return null;
+            }
+            throw e;
+          }
+        });
+  }
+
+  /** Logs a fit, or with null one that was stopped after the allowed seconds or has failed. */
+  private @Nullable Timed record(Entry entry, int round, @Nullable Timed timed, double allowed) {
     Variant variant = entry.variant;
-    int repetition = experiment.isAdaptive() ? 0 : Math.max(0, round - 1);
-    long seed = experiment.seed() + repetition;
-    double share = round == 0 ? warmUpShare : 1;
-    String title = variant.label() + (round == 0 ? ", warm-up" : ", whole fit " + round);
-    Timed timed =
-        trials.attempt(
-            variant, title, round > 0, allowed, step -> timed(entry, round, repetition, step));
+    long seed = experiment.seed() + repetition(round);
+    double used = round == 0 ? warmUpShare : share;
     entry.timings.removeIf(each -> each.round() == round);
     if (timed != null) {
-      double seconds = timed.stages.values().stream().mapToDouble(Double::doubleValue).sum();
-      entry.timings.add(new Timing(round, seed, share, true, seconds, timed.stages));
+      entry.timings.add(new Timing(round, seed, used, true, timed.seconds(), timed.stages));
       RunLog.Entry logged =
           log.add(variant, timed.result.trained().with(timed.run), null, timed.result.recipe());
-      if (repetition == 0) {
+      if (repetition(round) == 0) {
         log.keep(logged, entry.usual == null);
         entry.layout = layouts.describe(timed.run);
         entry.numTrainers = timed.run.workers().size();
       }
-      if (round == 0) {
-        entry.quality =
-            trials.attempt(
-                variant,
-                title,
-                false,
-                Double.POSITIVE_INFINITY,
-                step -> timed.result.quality().get());
-      }
+      entry.quality = round == 0 ? timed.quality : entry.quality;
     } else if (!budget.isStopped()) {
-      entry.timings.add(new Timing(round, seed, share, false, allowed, Map.of()));
+      entry.timings.add(new Timing(round, seed, used, false, allowed, Map.of()));
     }
     if (log.hasFailed(variant)) {
       entries.remove(variant.label());
@@ -307,10 +431,19 @@ final class FitMeasure implements Trials.Measure {
       log.expect(raced());
       log.publish();
     }
-    return timed == null || log.hasFailed(variant) ? null : timed.run;
+    return timed;
   }
 
+  /** A warm-up is also scored, off the clock. */
   private Timed timed(Entry entry, int round, int repetition, Progress.Step progress) {
+    fitter.prepare();
+    Timed timed = clocked(entry, round, repetition, progress);
+    return round > 0
+        ? timed
+        : new Timed(timed.result, timed.run, timed.stages, timed.result.quality().get());
+  }
+
+  private Timed clocked(Entry entry, int round, int repetition, Progress.Step progress) {
     try (NetworkMeasurement network =
             NetworkMeasurement.start(trials.runner.spark().sparkContext());
         FitClock clock = new FitClock(round > 0)) {
@@ -336,7 +469,7 @@ final class FitMeasure implements Trials.Measure {
       }
       progress.end(run);
       return new Timed(
-          result, network == null ? run : run.withCounters(network.counters()), stages);
+          result, network == null ? run : run.withCounters(network.counters()), stages, null);
     }
   }
 
@@ -353,11 +486,26 @@ final class FitMeasure implements Trials.Measure {
         entries.values().removeIf(each -> each.timings.isEmpty() && usual.equals(each.usual));
       }
     }
+    if (share == 1 && problem.notes().sample() == null && problem.refit() != null) {
+      budget.reserve(sizes.secondsOfRound());
+    }
+    budget.overrun(0);
+    raceShare = sizes.within(budget.trainingSecondsLeft() / ROUNDS_PER_RACE);
+    budget.overrun(
+        budget.trainingSecondsLeft() < ROUNDS_PER_RACE * sizes.measured(raceShare)
+            ? maxOverrun
+            : 0);
     log.describe(ranking());
     if (experiment.budget() != null && !ranking().open().isEmpty()) {
       trials.cutShort();
     }
     return raced();
+  }
+
+  /** Returns the problem of the runs that follow {@link #finish}; the caller closes it. */
+  LoadedProblem ofRace() {
+    fitter.restrict(Objects.requireNonNull(raceShare), 1);
+    return raceShare < 1 ? fitter.sampled() : problem.with(() -> {}, null);
   }
 
   /** Returns false if linear scaling to this many times the replicas would not take the lead. */
@@ -386,6 +534,7 @@ final class FitMeasure implements Trials.Measure {
               entry.quality,
               List.copyOf(entry.timings)));
     }
-    return new WholeFits(candidates, problem.notes().sampleShare());
+    return new WholeFits(
+        candidates, problem.notes().sampleShare(), share, List.copyOf(smaller), raceShare);
   }
 }

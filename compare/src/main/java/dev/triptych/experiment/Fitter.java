@@ -30,8 +30,20 @@ interface Fitter {
   /** Returns true if a test set can score the fits, so that they need not hold out rows. */
   boolean hasTestSet();
 
-  /** Restricts the warm-ups to about this share of the rows. */
-  void splitWarmUp(double share);
+  /** Returns false if the fits need all loaded rows. */
+  boolean canSample();
+
+  /**
+   * Restricts later fits to about this share of the rows, and the warm-ups to a part of those. Runs
+   * no Spark job.
+   */
+  void restrict(double share, double partOfWarmUp);
+
+  /** Caches those rows, unless it has done so. */
+  void prepare();
+
+  /** Lays out those rows for runs that share them. The caller closes the result. */
+  LoadedProblem sampled();
 
   /** Fits once; the repetition is added to the seed. */
   Result fit(

@@ -96,6 +96,12 @@ public record LoadedProblem(
         training, input, notes, problem, facts, log, otherRelease, other, refit);
   }
 
+  /** Forgets the known optimum, which is not that of a sample. */
+  LoadedProblem withoutOptimum() {
+    return new LoadedProblem(
+        training, input, notes, problem.withOptimum(null), facts, log, release, fitter, refit);
+  }
+
   LoadedProblem withRefit(Supplier<LoadedProblem> whole) {
     return new LoadedProblem(training, input, notes, problem, facts, log, release, fitter, whole);
   }

@@ -157,20 +157,21 @@ record ProblemLoader(
   }
 
   /**
-   * Lets a training whose test set is held out save a model of all rows.
+   * Lets fits whose test set is held out save a model of all rows.
    *
    * @param unit what the rows are called
    * @param whole loads them with a loader that holds out none
    */
   LoadedProblem refitting(
       LoadedProblem tested, String unit, Function<ProblemLoader, LoadedProblem> whole) {
-    if (experiment.compares() || !experiment.savesModels()) {
+    if ((experiment.compares() && !experiment.timesWholeFits()) || !experiment.savesModels()) {
       return tested;
+    } else if (!experiment.compares()) {
+      loader.notes().add("Saved model", "fitted again on all " + unit + " after the test");
     }
-    loader.notes().add("Saved model", "fitted again on all " + unit + " after the test");
     return tested.withRefit(
         () -> {
-          ProblemLoader next = of(experiment.withoutCheckpoints());
+          ProblemLoader next = of(experiment.ofSavedModels());
           return whole.apply(
               new ProblemLoader(
                   next.experiment,
@@ -180,6 +181,17 @@ record ProblemLoader(
                   next.request,
                   next.numSlots));
         });
+  }
+
+  /** Returns the same loader for a problem whose notes the user has already seen. */
+  ProblemLoader withNewNotes() {
+    return new ProblemLoader(
+        experiment,
+        loader.with(loader.options(), new InputNotes()),
+        named,
+        defaults,
+        request,
+        numSlots);
   }
 
   /** Returns the loader that a training on the same input would have. */

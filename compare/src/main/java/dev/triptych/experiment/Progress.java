@@ -11,6 +11,11 @@ public interface Progress {
     /** Receives the result of a timed run. */
     void end(TrainingRun run);
 
+    /** Returns this step, which then also shows the fits of the calling thread. */
+    default Step inThisThread() {
+      return this;
+    }
+
     @Override
     void close();
   }

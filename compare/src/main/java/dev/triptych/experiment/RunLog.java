@@ -1,6 +1,7 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.model.Model;
+import dev.triptych.core.plan.Resources;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.virtual.Costs;
 import dev.triptych.experiment.ResultSink.Trained;
@@ -267,7 +268,12 @@ final class RunLog {
           network.latency());
     }
     SparkContext spark = problem.data().blocks().context();
+    int slots = Math.max(1, TaskSlots.now(spark));
+    Resources resources = TaskSlots.resources(spark, slots);
     return new RunsFile.Environment(
-        UrlPasswords.hidden(spark.master()), Math.max(1, TaskSlots.now(spark)));
+        UrlPasswords.hidden(spark.master()),
+        slots,
+        resources.numExecutors(),
+        resources.executorHeapBytes());
   }
 }

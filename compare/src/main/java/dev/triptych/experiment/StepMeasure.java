@@ -73,6 +73,7 @@ final class StepMeasure implements Trials.Measure {
   private final @Nullable Goal goal;
   private final RunLimits limits;
   private final Scheduler scheduler;
+  private final boolean followsFits;
 
   // The settings from which a verdict learns what to compare.
   private final Map<String, String> terms = new LinkedHashMap<>();
@@ -82,13 +83,18 @@ final class StepMeasure implements Trials.Measure {
   private int numRounds;
 
   /** Plans the runs of some variants, or with null those of the whole experiment. */
-  StepMeasure(Trials trials, VariantTrainer trainer, @Nullable List<Variant> chosen) {
+  StepMeasure(
+      Trials trials,
+      LoadedProblem problem,
+      VariantTrainer trainer,
+      @Nullable List<Variant> chosen) {
     this.trials = trials;
     this.budget = trials.budget;
     this.experiment = trials.experiment;
-    this.problem = trials.problem;
+    this.problem = problem;
     this.log = trials.log;
     this.trainer = trainer;
+    this.followsFits = chosen != null;
     Double constant = trials.prepare(problem::constantObjective);
     RunsFile.Problem known = problem.problem().withConstant(constant, null);
     this.goal = !experiment.hasTarget() ? goal(known) : null;
@@ -206,8 +212,9 @@ final class StepMeasure implements Trials.Measure {
           share * Math.min(most, WARM_UP_SHARE * budget.trainingSecondsLeft() / cold.size());
       untimed(variant, cold.size(), kept, step -> trainer.warmUp(variant, seconds, step));
     }
-    if (experiment.isAdaptive()) {
-      // The first run that stops to evaluate takes new paths, which discards compiled code.
+    if (experiment.isAdaptive()
+        && !followsFits) { // The first run that stops to evaluate takes new paths, which discards
+      // compiled code. Whole fits have taken them.
       for (Variant variant : cold) {
         Budget end =
             limits.of(variant, false, REHEARSAL_SHARE * budget.trainingSecondsLeft() / cold.size());
@@ -236,6 +243,7 @@ final class StepMeasure implements Trials.Measure {
   public @Nullable Round next() {
     Map<Variant, Need> needs = new LinkedHashMap<>();
     if (variants.stream().anyMatch(this::hasRun)) {
+      budget.overrun(0); // Only the first round may end late.
       Verdict verdict = Verdict.of(log.file(Protocol.INTERRUPTED));
       verdict.contests().forEach(contest -> addNeeds(needs, contest));
       // With an optimum, runs go on so that the objective can rank them too.

@@ -24,7 +24,8 @@ public final class TimeBudget {
 
   private final long start;
   private final double totalSeconds;
-  private final double reserveSeconds;
+  private volatile double reserveSeconds;
+  private volatile double extraSeconds;
   private volatile boolean isStopped;
   private @Nullable Thread abandoned;
 
@@ -61,7 +62,16 @@ public final class TimeBudget {
 
   /** Returns the seconds until the limit. */
   public double secondsLeft() {
-    return isStopped ? 0 : Math.max(0, totalSeconds - (double) (System.nanoTime() - start) / 1e9);
+    return isStopped ? 0 : Math.max(0, totalSeconds + extraSeconds - secondsUsed());
+  }
+
+  double secondsUsed() {
+    return (double) (System.nanoTime() - start) / 1e9;
+  }
+
+  /** Moves the end to so many seconds after the limit. */
+  void overrun(double seconds) {
+    extraSeconds = seconds;
   }
 
   /** Returns the seconds that remain for loading and training. */
@@ -69,6 +79,11 @@ public final class TimeBudget {
     return abandoned != null && abandoned.isAlive()
         ? 0
         : Math.max(0, secondsLeft() - reserveSeconds);
+  }
+
+  /** Keeps more of the budget's end for saving results. */
+  synchronized void reserve(double seconds) {
+    reserveSeconds += seconds;
   }
 
   /** Cancels the current work and allows no more. */

@@ -71,10 +71,10 @@ final class Trials {
       if (!experiment.compares()) {
         train();
       } else if (fits == null) {
-        timeSteps(null);
+        timeSteps(problem, null);
       } else {
         repeat(fits, "whole fits, ");
-        raceAfter(fits.finish());
+        raceAfter(fits);
       }
     } finally {
       kept = log.handOver();
@@ -110,12 +110,13 @@ final class Trials {
   }
 
   /** A failure here must not lose the advice of the whole fits. */
-  private void raceAfter(List<Variant> variants) {
+  private void raceAfter(FitMeasure fits) {
+    List<Variant> variants = fits.finish();
     if (variants.isEmpty()) {
       return;
     }
-    try {
-      timeSteps(variants);
+    try (LoadedProblem raced = prepare(fits::ofRace)) {
+      timeSteps(raced, variants);
       return;
     } catch (RunStoppedException e) {
       LOG.debug("no run with the same optimizer finished", e);
@@ -125,10 +126,10 @@ final class Trials {
     cutShort();
   }
 
-  private void timeSteps(@Nullable List<Variant> chosen) {
+  private void timeSteps(LoadedProblem raced, @Nullable List<Variant> chosen) {
     try (VariantTrainer trainer =
-        new VariantTrainer(experiment, problem, chosen == null ? sink : ResultSink.NONE)) {
-      repeat(new StepMeasure(this, trainer, chosen), "");
+        new VariantTrainer(experiment, raced, chosen == null ? sink : ResultSink.NONE)) {
+      repeat(new StepMeasure(this, raced, trainer, chosen), "");
     }
   }
 
@@ -168,7 +169,7 @@ final class Trials {
     }
     log.reportFailures();
     try (Progress.Step step = runner.progress().begin(title, isTimed)) {
-      return within(seconds, () -> work.apply(step));
+      return within(seconds, () -> work.apply(step.inThisThread()));
     } catch (TimeBudget.Expired e) {
       isCutShort |= isTimed;
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.

@@ -37,6 +37,7 @@ public record Contest(
     boolean slowed,
     List<Entry> entries) {
   static final String HOMOGENEOUS = "homogeneous workers";
+  static final String UNEVEN = "workers of uneven speed";
 
   /**
    * The medians of one mode over its seeds.
@@ -267,7 +268,7 @@ public record Contest(
 
   /** Returns true if the workers were neither slowed down nor simulated. */
   boolean isPlain() {
-    return workers.equals(HOMOGENEOUS);
+    return workers.equals(HOMOGENEOUS) || workers.equals(UNEVEN);
   }
 
   /** Returns the conditions as a phrase, such as {@code on homogeneous workers}. */

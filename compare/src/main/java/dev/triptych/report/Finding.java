@@ -95,10 +95,10 @@ record Finding(String chart, String text, @Nullable Point arrival, int contest) 
       List<Point> trace = entry.typical().trace();
       for (int i = 1; i < trace.size(); i++) {
         Point after = trace.get(i);
-        int usual = Math.max(staleness(trace.get(i - 1)), entry.typical().workers().size());
+
         double from = way.left(trace.get(i - 1));
         double to = way.left(after);
-        if (staleness(after) > VERY_STALE * usual && from > 0 && to >= CLEAR_FACTOR * from) {
+        if (isStaleArrival(entry.typical(), i) && from > 0 && to >= CLEAR_FACTOR * from) {
           String harm =
               Choice.text(
                   "A gradient %,d updates old set %s back from %s to %s suboptimality",
@@ -108,6 +108,12 @@ record Finding(String chart, String text, @Nullable Point arrival, int contest) 
       }
     }
     return null;
+  }
+
+  /** Returns true if a very stale gradient arrived just before this point of the trace. */
+  static boolean isStaleArrival(Run run, int point) {
+    int usual = Math.max(staleness(run.trace().get(point - 1)), run.workers().size());
+    return staleness(run.trace().get(point)) > VERY_STALE * usual;
   }
 
   private static int staleness(Point point) {

@@ -23,7 +23,7 @@ record FitText(RunsFile file, WholeFits ranking) {
     String time =
         Words.seconds(advised.seconds())
             + (typical(advised).share() < 1
-                ? " on %s of the rows".formatted(Words.percent(typical(advised).share()))
+                ? " on %s of the %s".formatted(Words.percent(typical(advised).share()), rows())
                 : file.sample() != null ? " on a sample" : "");
     List<Candidate> open = ranking.open();
     if (!open.isEmpty()) {
@@ -31,7 +31,7 @@ record FitText(RunsFile file, WholeFits ranking) {
           .formatted(
               advised.label(),
               time,
-              Words.and(open.stream().map(FitText::outcome).toList()),
+              Words.and(open.stream().map(this::outcome).toList()),
               remedy());
     }
     String start = "Use %s: its whole fit took %s".formatted(advised.label(), time);
@@ -65,17 +65,22 @@ record FitText(RunsFile file, WholeFits ranking) {
         .orElse(null);
   }
 
-  private static String outcome(Candidate candidate) {
-    if (candidate.run() != null) {
-      return candidate.label()
-          + " took "
-          + Words.seconds(candidate.seconds())
-          + (candidate.isCold() ? " in its warm-up" : "");
+  /** A warm-up is stated beside that of the advised candidate. */
+  private String outcome(Candidate candidate) {
+    if (candidate.timings().isEmpty()) {
+      return candidate.label() + " did not run";
+    } else if (candidate.run() != null && !candidate.isCold()) {
+      return candidate.label() + " took " + Words.seconds(candidate.seconds());
     }
-    return candidate.label()
-        + (candidate.timings().isEmpty()
-            ? " did not run"
-            : " was stopped after " + Words.seconds(candidate.timings().get(0).seconds()));
+    Candidate advised = ranking.advised();
+    return "the warm-up of %s %s %s%s"
+        .formatted(
+            candidate.label(),
+            candidate.run() == null ? "was stopped after" : "took",
+            Words.seconds(candidate.timings().get(0).seconds()),
+            advised.isCold() || advised.inRound(0) == null
+                ? ""
+                : " (%s: %s)".formatted(advised.label(), warmUp(advised)));
   }
 
   private String remedy() {
@@ -124,6 +129,7 @@ record FitText(RunsFile file, WholeFits ranking) {
     for (Candidate other : ranking.candidates()) {
       FitQuality quality = other.quality();
       if (best != null
+          && !other.isBaseline()
           && quality != null
           && other.isCold() == advised.isCold()
           && other.seconds() < advised.seconds()
@@ -137,7 +143,51 @@ record FitText(RunsFile file, WholeFits ranking) {
                     Words.significant(best.value(), 4)));
       }
     }
+    if (next != null
+        && ranking.open().isEmpty()
+        && !next.isCold()
+        && WholeFits.MIN_RATIO * next.seconds() < advised.seconds()) {
+      sentences.add(
+          "%s took %s, but was not clearly faster round by round."
+              .formatted(next.label(), Words.seconds(next.seconds())));
+    }
+    ranking.candidates().stream()
+        .filter(each -> each.isBaseline() && !each.equals(advised) && !each.timings().isEmpty())
+        .forEach(each -> sentences.add(baseline(each)));
     return String.join(" ", sentences);
+  }
+
+  /** Compares MLlib's fit with the advised one; both are warm, or both are warm-ups. */
+  private String baseline(Candidate mllib) {
+    Candidate advised = ranking.advised();
+    boolean areWarm = mllib.run() != null && !mllib.isCold() && !advised.isCold();
+    Timing own = areWarm ? typical(advised) : advised.timings().get(0);
+    Timing other = areWarm ? typical(mllib) : mllib.timings().get(0);
+    double ratio = other.seconds() / own.seconds();
+    String time =
+        "%s %s %s, versus %s for %s%s"
+            .formatted(
+                areWarm ? "MLlib" : "MLlib's warm-up",
+                other.finished() ? "took" : "was stopped after",
+                Words.seconds(other.seconds()),
+                Words.seconds(own.seconds()),
+                areWarm ? advised.label() : "that of " + advised.label(),
+                areWarm && ratio >= Pairing.CLEAR_RATIO
+                    ? " (%s times as long)".formatted(Words.significant(ratio, 2))
+                    : "");
+    FitQuality ours = advised.quality();
+    FitQuality theirs = mllib.quality();
+    if (ours == null || theirs == null) {
+      return time + ".";
+    }
+    return ours.isAboutAsGoodAs(theirs) && theirs.isAboutAsGoodAs(ours)
+        ? "%s, at about the same held-out %s.".formatted(time, ours.metric())
+        : "%s; its held-out %s was %s, versus %s."
+            .formatted(
+                time,
+                ours.metric(),
+                Words.significant(theirs.value(), 4),
+                Words.significant(ours.value(), 4));
   }
 
   private List<Decision> planOf(Candidate candidate) {
@@ -159,29 +209,33 @@ record FitText(RunsFile file, WholeFits ranking) {
   List<String> notes() {
     List<String> notes = new ArrayList<>();
     Candidate advised = ranking.advised();
-    if (file.sample() != null) {
-      Double share = ranking.sampleShare();
+    if (file.usesSample()) {
+      notes.add(sample());
+    }
+    // The first sample's times are mostly compilation.
+    ranking.smaller().stream()
+        .skip(1)
+        .flatMap(each -> otherLeader(each).stream())
+        .findFirst()
+        .ifPresent(notes::add);
+    Double raced = ranking.raceShare();
+    if (raced != null && raced < 1 && file.runs().stream().anyMatch(RunsFile.Run::isExtra)) {
       notes.add(
-          "To fit the budget, the fits and their saved models used a sample: %s. "
-                  .formatted(file.sample())
-              + (share == null
-                  ? "The number of all rows is unknown, so their plans and times may differ."
-                  : "They had as many replicas as all rows would get. Extrapolated linearly, %s takes %s on all rows."
-                      .formatted(
-                          advised.label(),
-                          Words.seconds(advised.seconds() / typical(advised).share() / share))));
+          "The runs with the same optimizer used %s of the %s."
+              .formatted(Words.percent(raced), rows()));
     }
     List<Candidate> cold = ranking.finished().stream().filter(Candidate::isCold).toList();
     if (!cold.isEmpty()) {
       notes.add(
-          "The times and models of %s are those of a warm-up on %s of the rows, which includes JIT compilation."
+          "The times and models of %s are those of a warm-up on %s of the %s, which includes JIT compilation."
               .formatted(
                   Words.and(cold.stream().map(Candidate::label).toList()),
-                  Words.percent(typical(cold.get(0)).share())));
+                  Words.percent(typical(cold.get(0)).share()),
+                  rows()));
     }
     ranking.candidates().stream()
         .filter(each -> each.run() == null && !ranking.open().contains(each))
-        .forEach(each -> notes.add(outcome(each) + "."));
+        .forEach(each -> notes.add(Words.capitalized(outcome(each)) + "."));
     List<String> unscored =
         ranking.finished().stream()
             .filter(each -> each.quality() == null)
@@ -191,6 +245,50 @@ record FitText(RunsFile file, WholeFits ranking) {
       notes.add("The held-out quality of %s was not measured.".formatted(Words.and(unscored)));
     }
     return notes;
+  }
+
+  private String rows() {
+    return file.sample() == null ? "rows" : "loaded rows";
+  }
+
+  private String sample() {
+    Candidate advised = ranking.advised();
+    Double loaded = file.sample() == null ? (Double) 1.0 : ranking.sampleShare();
+    double fitted = typical(advised).share();
+    String used =
+        Words.joined(
+            ", and of those ",
+            Objects.requireNonNullElse(file.sample(), ""),
+            fitted < 1
+                ? Words.percent(fitted) + (file.sample() == null ? " of the rows" : "")
+                : "");
+    return "To fit the budget, the fits and their saved models used a sample: %s. ".formatted(used)
+        + (advised.isCold()
+            ? "On all rows, the ranking may differ."
+            : loaded == null
+                ? "The number of all rows is unknown, so their plans and times may differ."
+                : "Extrapolated linearly, %s takes %s on all rows, where the ranking may differ."
+                    .formatted(
+                        advised.label(), Words.seconds(advised.seconds() / fitted / loaded)));
+  }
+
+  /** Names a candidate that clearly beat the advised one on a smaller sample. */
+  private Optional<String> otherLeader(WholeFits.Sample sample) {
+    String advised = ranking.advised().label();
+    double own = sample.seconds().getOrDefault(advised, 0.0);
+    return sample.seconds().entrySet().stream()
+        .min(Map.Entry.comparingByValue())
+        .filter(fastest -> Pairing.CLEAR_RATIO * fastest.getValue() <= own)
+        .map(
+            fastest ->
+                "The ranking changed with the sample's size: on %s of the %s, %s took %s, versus %s for %s."
+                    .formatted(
+                        Words.percent(sample.share()),
+                        rows(),
+                        fastest.getKey(),
+                        Words.seconds(fastest.getValue()),
+                        Words.seconds(own),
+                        advised));
   }
 
   private static Timing typical(Candidate candidate) {

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -238,11 +239,21 @@ public record Level(double share, double value, String words, Quantity quantity)
 
   /**
    * Returns the position of the first point that counts, or the length of the trace. An objective
-   * counts only if the next one is there too, whereas a fit keeps its best held-out weights.
+   * counts only if the next one is there too and no very stale gradient undoes it, whereas a fit
+   * keeps its best held-out weights.
    */
   private int firstReaching(Run run) {
     List<Point> trace = run.trace();
-    for (int i = 0; i < trace.size(); i++) {
+    int setback =
+        IntStream.range(1, trace.size())
+            .filter(
+                i ->
+                    quantity == Quantity.OBJECTIVE
+                        && excess(trace.get(i)) > 0
+                        && Finding.isStaleArrival(run, i))
+            .max()
+            .orElse(0);
+    for (int i = setback; i < trace.size(); i++) {
       boolean stays =
           quantity != Quantity.OBJECTIVE || i + 1 == trace.size() || excess(trace.get(i + 1)) <= 0;
       if (excess(trace.get(i)) <= 0 && stays && nodesAgree(run, trace.get(i))) {

@@ -262,6 +262,27 @@ final class Notes {
             environment.master() + (cpu == null ? "" : separator + cpu));
   }
 
+  /**
+   * Returns text such as {@code 4 executors with 16 cores in all, and 8 GB of heap each}, or an
+   * empty string.
+   */
+  static String executors(RunsFile file) {
+    RunsFile.Environment on = file.environment();
+    if (on == null
+        || on.cores() == null
+        || on.executors() == null
+        || on.executorHeapBytes() == null) {
+      return "";
+    }
+    return (on.executors() == 1
+            ? "%s with %s and %s of heap"
+            : "%s with %s in all, and %s of heap each")
+        .formatted(
+            InputNotes.count(on.executors(), "executor"),
+            InputNotes.count(on.cores(), "core"),
+            Words.bytes(on.executorHeapBytes()));
+  }
+
   private static String trainers(List<Run> runs, boolean areReplicas) {
     int count =
         runs.stream()

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -18,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * question and by kind of workers.
  */
 final class Race {
+  /** In fewer steps, a late start looks like a slow worker. */
+  private static final int MIN_TELLING_STEPS = 100;
+
+  private final boolean areUneven;
   final RunsFile file;
   final List<Series> all;
   final HeldOut heldOut;
@@ -46,6 +51,9 @@ final class Race {
   Race(RunsFile file) {
     this.file = file;
     this.all = Series.of(file.runs());
+    this.areUneven =
+        !file.isSimulated()
+            && all.stream().anyMatch(each -> each.runs().stream().allMatch(Race::hasUnevenWorkers));
     this.heldOut = new HeldOut(file.problem(), all);
     // Whole fits choose their own validation rows, so the other runs alone set the level.
     boolean hasFits = file.fits() != null;
@@ -152,7 +160,20 @@ final class Race {
     return slowdown.hasStragglers()
         ? Words.joined(" and workers ", slowdown.stragglers(), slowdown.throttle())
         : Words.joined(
-            " ", file.isSimulated() ? "simulated" : "", Contest.HOMOGENEOUS, slowdown.throttle());
+            " ",
+            file.isSimulated() ? "simulated" : "",
+            areUneven ? Contest.UNEVEN : Contest.HOMOGENEOUS,
+            slowdown.throttle());
+  }
+
+  /** Free-running workers show their speeds in the numbers of their steps. */
+  private static boolean hasUnevenWorkers(Run run) {
+    LongSummaryStatistics steps =
+        run.workers().stream().mapToLong(RunsFile.Worker::batches).summaryStatistics();
+    return run.staleness() != null
+        && !run.slowed().hasStragglers()
+        && steps.getMax() >= MIN_TELLING_STEPS
+        && 2 * steps.getMin() < steps.getMax();
   }
 
   private List<Series> where(Predicate<Run> test) {

@@ -90,10 +90,11 @@ final class RaceTables {
       return "";
     } else if (file.fits() != null && entry.orNever() < control.orNever()) {
       return " (within noise)";
+    } else if (!entry.contends() || control.orNever() == 0) {
+      return "";
     }
-    return !entry.contends() || control.orNever() == 0
-        ? ""
-        : " (" + Words.significant(entry.orNever() / control.orNever(), 2) + "×)";
+    String factor = Words.significant(entry.orNever() / control.orNever(), 2);
+    return factor.equals("1") ? " (no slower)" : " (" + factor + "×)";
   }
 
   /** Adds the held-out metric where the run reached the level or ended, or else a test metric. */

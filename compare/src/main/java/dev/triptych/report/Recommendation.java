@@ -29,6 +29,8 @@ public record Recommendation(
    * @param series position among the series of the file
    * @param run position of its first run in the file
    * @param passes absent for a direct solver
+   * @param isCold whether the fit is a warm-up
+   * @param sharesRows whether its curve refers to the same rows as that of the advised fit
    */
   public record Entry(
       String label,
@@ -37,7 +39,9 @@ public record Recommendation(
       String method,
       double seconds,
       @Nullable Double passes,
-      Map<String, Double> stages) {}
+      Map<String, Double> stages,
+      boolean isCold,
+      boolean sharesRows) {}
 
   static Recommendation of(Race race, WholeFits fits) {
     List<String> first = fits.first().stream().map(Candidate::label).toList();
@@ -57,7 +61,15 @@ public record Recommendation(
       String method = MethodName.of(run, run.trace());
       entries.add(
           new Entry(
-              label, series, position, method, typical.seconds(), run.passes(), typical.stages()));
+              label,
+              series,
+              position,
+              method,
+              typical.seconds(),
+              run.passes(),
+              typical.stages(),
+              candidate.isCold(),
+              rowsOf(race, candidate).equals(rowsOf(race, fits.advised()))));
       String time = Words.seconds(typical.seconds()) + (typical.round() == 0 ? " (warm-up)" : "");
       String spread = Contest.spread(candidate.counted().stream().mapToDouble(Timing::seconds));
       Long bytes = run.counters().get(LinkBytes.TOTAL);
@@ -76,6 +88,10 @@ public record Recommendation(
       FitQuality quality = candidate.quality();
       if (quality != null) {
         table.put("Held-out " + quality.metric(), Words.significant(quality.value(), 4));
+        quality
+            .usual()
+            .forEach(
+                (name, value) -> table.put(Words.capitalized(name), Words.significant(value, 4)));
       }
     }
     return new Recommendation(
@@ -83,6 +99,19 @@ public record Recommendation(
         first,
         fits.open().isEmpty(),
         entries,
-        table.build("Whole fits on cached input, from the call to the model"));
+        table.build(
+            Words.joined(
+                "; ",
+                "Whole fits on cached input, from the call to the model",
+                Notes.executors(race.file))));
+  }
+
+  /** Held-out rows depend on the number of workers. */
+  private static List<?> rowsOf(Race race, Candidate candidate) {
+    Run run = race.file.runs().get(Objects.requireNonNull(candidate.run()));
+    boolean isValidated = run.trace().stream().anyMatch(point -> point.validationLoss() != null);
+    return List.of(
+        Objects.requireNonNull(candidate.typical()).share(),
+        isValidated ? run.workers().size() : 0);
   }
 }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /** Writes, reads and merges the files of a report. */
 public final class ReportFiles {
@@ -41,10 +42,16 @@ public final class ReportFiles {
    * @throws IOException whose message names the file
    */
   public static void write(Path out, RunsFile runs) throws IOException {
+    write(out, runs, UnaryOperator.identity());
+  }
+
+  /** The same, with a function that names the options in the page's sentences. */
+  public static void write(Path out, RunsFile runs, UnaryOperator<String> spelling)
+      throws IOException {
     Files.createDirectories(out);
     writeWhole(out.resolve(RUNS_JSON), json(runs));
     writeWhole(out.resolve(TRACE_CSV), TraceCsv.write(runs));
-    writeWhole(out.resolve(REPORT_HTML), html(runs));
+    writeWhole(out.resolve(REPORT_HTML), html(runs, spelling));
   }
 
   /** Returns indented JSON with the verdict on the runs, ending in a line break. */
@@ -78,7 +85,12 @@ public final class ReportFiles {
 
   /** Returns the whole page. */
   public static String html(RunsFile runs) {
-    return ReportHtml.page("report.html", ReportHtml.data(runs));
+    return html(runs, UnaryOperator.identity());
+  }
+
+  /** The same, with a function that names the options in its sentences. */
+  public static String html(RunsFile runs, UnaryOperator<String> spelling) {
+    return ReportHtml.page("report.html", ReportHtml.data(runs, spelling));
   }
 
   /**

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -82,6 +83,10 @@ final class ReportHtml {
 
   /** Returns what the scripts of {@code report.html} draw. */
   static String data(RunsFile file) {
+    return data(file, UnaryOperator.identity());
+  }
+
+  static String data(RunsFile file, UnaryOperator<String> spelling) {
     List<Series> all = Series.of(file.runs());
     List<Group> groups =
         all.stream()
@@ -91,7 +96,7 @@ final class ReportHtml {
     root.set("file", RunsJson.MAPPER.valueToTree(file));
     root.putPOJO("labels", Series.labels(all));
     root.putPOJO("groups", groups);
-    root.putPOJO("verdict", Verdict.of(file));
+    root.putPOJO("verdict", Verdict.of(file).spelled(spelling));
     String text = json(root);
     for (int limit = MAX_POINTS / 2;
         text.length() > MAX_DATA_CHARACTERS && limit >= MIN_POINTS;

@@ -105,7 +105,15 @@ public record RunsFile(
    * @param master of Spark, such as {@code local[2]}; or what was simulated
    * @param cores that Spark may use in all, if known
    */
-  public record Environment(String master, @Nullable Integer cores) {
+  public record Environment(
+      String master,
+      @Nullable Integer cores,
+      @Nullable Integer executors,
+      @Nullable Long executorHeapBytes) {
+    public Environment(String master, @Nullable Integer cores) {
+      this(master, cores, null, null);
+    }
+
     private static final String SIMULATED = "simulated";
 
     /**
@@ -568,5 +576,10 @@ public record RunsFile(
     String title() {
       return this == BEST_EFFORT ? "Best effort" : "Same optimizer";
     }
+  }
+
+  /** Returns true if the budget kept the whole fits to a part of the rows. */
+  public boolean usesSample() {
+    return sample() != null || (fits != null && fits.fitShare() != null && fits.fitShare() < 1);
   }
 }

@@ -5,6 +5,7 @@ import dev.triptych.report.RunsFile.Recipe;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -95,6 +96,28 @@ public record Verdict(
         Notes.of(race, text),
         commands,
         fits == null ? null : Recommendation.of(race, fits),
+        recipe);
+  }
+
+  /** Returns the same verdict with other names for the options that it advises. */
+  Verdict spelled(UnaryOperator<String> spelling) {
+    return new Verdict(
+        spelling.apply(headline),
+        finding,
+        spelling.apply(reason),
+        spelling.apply(precision),
+        way,
+        level,
+        levels,
+        contests,
+        answers.stream().map(spelling).toList(),
+        table,
+        breakdown,
+        hardware,
+        conditions,
+        notes.stream().map(spelling).toList(),
+        commands,
+        recommendation,
         recipe);
   }
 

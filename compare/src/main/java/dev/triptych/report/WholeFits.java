@@ -19,15 +19,24 @@ import org.jspecify.annotations.Nullable;
  * unless another clearly beats it. A ranking needs a candidate that has finished a fit.
  *
  * @param sampleShare of all rows that the comparison loaded; absent without a sample, or if unknown
+ * @param fitShare of the loaded rows, for the timed fits
+ * @param smaller the samples that preceded that of the candidates' fits
+ * @param raceShare of the loaded rows, for the runs with the same optimizer
  */
-public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare) {
+public record WholeFits(
+    List<Candidate> candidates,
+    @Nullable Double sampleShare,
+    @Nullable Double fitShare,
+    List<Sample> smaller,
+    @Nullable Double raceShare) {
   /** The setting of a run that names its candidate. */
   public static final String CANDIDATE = "candidate";
 
   /** The latest rounds that are compared; a difference that they do not show is a tie. */
   public static final int MAX_PAIRS = 5;
 
-  private static final double MIN_RATIO = 1.1;
+  static final double MIN_RATIO = 1.1;
+
   private static final double MIN_RATIO_OF_TWO_PAIRS = 1.25;
 
   /** What JIT compilation can add to a first fit, on new executors with busy cores. */
@@ -74,6 +83,10 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
           : warm.subList(haveOneSeed(warm) ? Math.max(0, warm.size() - 3) : 0, warm.size());
     }
 
+    boolean isBaseline() {
+      return label.startsWith("mllib");
+    }
+
     /** Returns true if its only finished fit is its warm-up. */
     boolean isCold() {
       Timing typical = typical();
@@ -115,6 +128,13 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
     }
   }
 
+  /** The seconds of each candidate's warm-up on a share of the loaded rows. */
+  public record Sample(double share, Map<String, Double> seconds) {}
+
+  public WholeFits(List<Candidate> candidates, @Nullable Double sampleShare) {
+    this(candidates, sampleShare, null, List.of(), null);
+  }
+
   public WholeFits {
     require(
         sampleShare == null || sampleShare > 0,
@@ -147,7 +167,7 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
               each.quality,
               each.timings));
     }
-    return new WholeFits(all, other.sampleShare);
+    return new WholeFits(all, other.sampleShare, other.fitShare, List.of(), other.raceShare);
   }
 
   /** Returns the candidate to use. */
@@ -179,8 +199,7 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
 
   /** MLlib is only a baseline, unless nothing else finished. */
   private List<Candidate> ranked() {
-    List<Candidate> own =
-        candidates.stream().filter(each -> !each.label().startsWith("mllib")).toList();
+    List<Candidate> own = candidates.stream().filter(each -> !each.isBaseline()).toList();
     return own.stream().anyMatch(each -> each.run() != null) ? own : candidates;
   }
 
@@ -213,20 +232,18 @@ public record WholeFits(List<Candidate> candidates, @Nullable Double sampleShare
     List<Double> ratios = ratios(rival, advised);
     if (!ratios.isEmpty()) {
       return ratios.size() < MAX_PAIRS && ratio(rival, advised) <= 1 / MIN_RATIO;
-    } else if (rival.run != null && rival.isCold() != advised.isCold()) {
-      // Only their warm-ups can be compared.
-      return !beats(advised, rival);
     }
-    // A small part of the rows can get another plan. Cancelled fits give lower bounds.
-    return rival.timings().stream()
-        .noneMatch(
-            each -> {
-              Timing own = advised.inRound(each.round());
-              return own != null
-                  && own.finished()
-                  && own.share() > 0.5
-                  && MIN_RATIO * each.seconds() >= own.seconds();
-            });
+    // A stopped fit took at least its seconds, which bounds it against one of the same round.
+    return !beats(advised, rival)
+        && rival.timings().stream()
+            .noneMatch(
+                each -> {
+                  Timing own = advised.inRound(each.round());
+                  return each.round() > 0
+                      && own != null
+                      && own.finished()
+                      && each.seconds() / own.seconds() > 1 / MIN_RATIO;
+                });
   }
 
   boolean isWorse(Candidate candidate) {

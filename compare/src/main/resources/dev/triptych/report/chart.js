@@ -2,7 +2,7 @@
 
 const charts = {};
 const redraws = [];
-const shown = series.map(() => true);
+const shown = everySeries.map(isComparable);
 
 /**
  * A figure with a chart in it. `option` is called whenever the chart must be drawn anew; `table`

@@ -243,7 +243,7 @@ const SHAPES = {
 };
 
 function drawLegend() {
-  for (const i of everySeries) {
+  for (const i of everySeries.filter(isComparable)) {
     const button = element("button", { type: "button", "aria-pressed": "true" });
     const pattern = Array.isArray(dash(i)) ? dash(i).join(" ") : "";
     button.innerHTML = `<svg aria-hidden="true" style="color:var(--${hue(i)})" fill="currentColor"><path d="M0 6H26" stroke="currentColor" stroke-width="2.25" stroke-dasharray="${pattern}"/>${SHAPES[symbol(i)]}</svg>`;

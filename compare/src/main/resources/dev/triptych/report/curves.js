@@ -11,7 +11,7 @@ const optimumKnown = problem.optimum !== undefined;
 /** F* where it is known, else the lowest F that any run saw. */
 const reference = optimumKnown
   ? problem.optimum
-  : Math.min(...runs.flatMap((run) => run.trace.map((point) => point.objective)));
+  : Math.min(...everySeries.filter(isComparable).flatMap((i) => series[i].runs).flatMap((run) => run.trace.map((point) => point.objective)));
 const quantity = optimumKnown ? "F − F*" : "F − lowest F";
 const tested = runs.some((run) => run.trace.some((point) => point.testMetric !== undefined));
 const testName = tested ? nameOfTestMetric() : "";

@@ -14,7 +14,7 @@ function stagesOption(entries) {
     legend: fitLegend(t, stages),
     tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { type: "shadow" }, valueFormatter: seconds },
     xAxis: acrossAxis(t, { type: "value", name: "time from the call (s)" }),
-    yAxis: { ...style, type: "category", inverse: true, data: entries.map((entry) => entry.label), splitLine: { show: false }, axisLabel: { ...style.axisLabel, color: t.ink, interval: 0, width: 90, overflow: "break" } },
+    yAxis: { ...style, type: "category", inverse: true, data: entries.map((entry) => entry.label + (entry.isCold ? " (warm-up)" : "")), splitLine: { show: false }, axisLabel: { ...style.axisLabel, color: t.ink, interval: 0, width: 90, overflow: "break" } },
     series: stages.map((stage) => ({ name: stage, type: "bar", stack: "fit", barMaxWidth: 34, itemStyle: { color: FIT_STAGES[stage] }, data: entries.map((entry) => entry.stages[stage] ?? 0) })),
   };
 }
@@ -22,7 +22,7 @@ function stagesOption(entries) {
 /** The validation loss if every fit has one, otherwise the objective above the lowest of any fit. */
 function fitQuantity(traces) {
   if (traces.every((trace) => trace.some((point) => point.validationLoss !== undefined))) {
-    return { name: "validation loss, on each fit's own rows", of: (point) => point.validationLoss, axis: { scale: true } };
+    return { name: "validation loss", of: (point) => point.validationLoss, axis: { scale: true } };
   }
   const objectives = traces.flat().map((point) => point.objective);
   const lowest = Math.min(...objectives);
@@ -71,12 +71,12 @@ function drawFits() {
     option: () => stagesOption(entries),
     table: () => ({ columns: ["run", ...Object.keys(FIT_STAGES)], rows: entries.map((entry) => [entry.label, ...Object.keys(FIT_STAGES).map((stage) => entry.stages[stage])]) }),
   });
-  const iterative = entries.filter((entry) => runs[entry.run].trace.length > 1);
+  const iterative = entries.filter((entry) => entry.sharesRows && runs[entry.run].trace.length > 1);
   if (iterative.length === 0) return;
   chart("fit-curves", byId("fits"), {
     title: "Convergence of each fit",
     conditions: "",
-    note: iterative.length < entries.length ? "A direct solver has no curve." : "",
+    note: entries.filter((entry) => !iterative.includes(entry)).map((entry) => entry.label + (runs[entry.run].trace.length > 1 ? " was fitted to other rows." : " records no curve.")).join(" "),
     option: () => fitCurvesOption(iterative),
     phases: extraPhases(iterative.map((entry) => runs[entry.run])).filter((phase) => phase === "refinement"),
     table: () => ({ columns: ["run", "seconds", "epochs", "objective", "validationLoss"], rows: iterative.flatMap((entry) => runs[entry.run].trace.map((point) => [entry.label, point.seconds, point.epochs, point.objective, point.validationLoss])) }),

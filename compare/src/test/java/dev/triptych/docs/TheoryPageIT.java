@@ -26,8 +26,8 @@ class TheoryPageIT {
       quoteCharacter = '"',
       textBlock =
           """
-          0 | async took 1?\\d(\\.\\d+)?% of sync's time, but .* times as many updates
-          1 | updates old set async back from .*; async drop:16 stayed within
+          0 | (?s)gossip .*async took 1?\\d(\\.\\d+)?% of sync's time, but .* times as many updates
+          1 | Use async drop:16: .*\\s.*updates old set async back from .*; async drop:16 stayed within
           2 | Use gossip complete: .*\\sBetter-connected graphs needed fewer passes
           3 | Use gossip ring: .*\\sgossip two-islands does not converge
           4 | A pass took .* in shared memory, and .* with messages

@@ -10,6 +10,9 @@ import dev.triptych.report.WholeFits.Timing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -46,7 +49,10 @@ class FitRankingTest {
           9 1         | 2                     | given | false
           9 1         | 10                    | given | false
           9 1         | 900                   | given | true
-          9 1         | -9                    | given | true
+          9 1         | -9                    | given | false
+          35 14.5     | -37                   | given | false
+          9 1         | -90                   | given | true
+          9 1         | 9 -1                  | given | true
           9 1         | -3                    | given | false
           61          | 22                    | given | false
           900         | 400                   | rival | true
@@ -59,6 +65,71 @@ class FitRankingTest {
 
     assertThat(ranking.advised().label()).isEqualTo(advised);
     assertThat(ranking.open().isEmpty()).isEqualTo(isDecided);
+  }
+
+  private static String drawn(Random random, boolean mayBeStopped) {
+    int count = random.nextInt(1, 7);
+    boolean isStopped = mayBeStopped && random.nextBoolean();
+    return IntStream.range(0, count)
+        .mapToObj(
+            k ->
+                (isStopped && k == count - 1 ? "-" : "")
+                    + (k == 0 ? 100 : 10) * Math.exp(random.nextGaussian()))
+        .collect(Collectors.joining(" "));
+  }
+
+  private static WholeFits ranking(String given, String rival) {
+    return new WholeFits(
+        List.of(candidate("given", given, null), candidate("rival", rival, null)), null);
+  }
+
+  @Test
+  void aDecisionRestsOnTwoFitsOfOneKind() {
+    Random random = new Random(1);
+    for (int k = 0; k < 5000; k++) {
+      WholeFits fits = ranking(drawn(random, false), drawn(random, true));
+      Candidate winner = fits.advised();
+      Candidate loser = fits.candidates().get(winner.asGiven() ? 1 : 0);
+      boolean hasEvidence =
+          loser.timings().stream()
+              .anyMatch(
+                  other -> {
+                    Timing own = winner.inRound(other.round());
+                    return own != null
+                        && own.finished()
+                        && (other.round() == 0
+                            ? other.seconds() > own.seconds() + 60
+                            : other.finished() || 1.1 * other.seconds() > own.seconds());
+                  });
+
+      assertThat(hasEvidence || !fits.open().isEmpty()).as("%s", fits).isTrue();
+    }
+  }
+
+  @Test
+  void aRivalThatTakesLongerNeverReopensADecision() {
+    Random random = new Random(2);
+    for (int k = 0; k < 5000; k++) {
+      String given = drawn(random, false);
+      String rival = drawn(random, true);
+      WholeFits before = ranking(given, rival);
+      String[] times = rival.split(" ");
+      int round = random.nextInt(times.length);
+      double seconds = Double.parseDouble(times[round]);
+      Timing own = before.given().inRound(round);
+      // A stopped fit may also turn out to finish, no sooner than the given one.
+      boolean finishes = seconds < 0 && random.nextBoolean();
+      double longer = seconds * (1 + 3 * random.nextDouble());
+      times[round] =
+          String.valueOf(finishes ? Math.max(-longer, own == null ? 0 : own.seconds()) : longer);
+      WholeFits after = ranking(given, String.join(" ", times));
+
+      if (before.advised().asGiven() && before.open().isEmpty()) {
+        assertThat(after.advised().asGiven() && after.open().isEmpty())
+            .as("%s versus %s, then %s", given, rival, String.join(" ", times))
+            .isTrue();
+      }
+    }
   }
 
   @ParameterizedTest

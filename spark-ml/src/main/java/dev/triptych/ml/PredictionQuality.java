@@ -6,8 +6,11 @@ import static org.apache.spark.sql.functions.lit;
 import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.metrics.FitQuality.FoldedLoss;
 import dev.triptych.core.metrics.Metric;
+import dev.triptych.core.metrics.ValidationSums;
 import dev.triptych.spark.read.InternalRows;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.ml.Model;
+import org.apache.spark.ml.classification.ClassificationModel;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.param.Params;
 import org.apache.spark.ml.regression.GeneralizedLinearRegression;
@@ -30,21 +33,44 @@ final class PredictionQuality {
             ? "rawPredictionCol"
             : metric == Metric.LOG_LOSS ? "probabilityCol" : "predictionCol",
         OUTPUT);
-    return InternalRows.external(
-            model
-                .transform(heldOut)
-                .select(
-                    column(estimator, estimator.hasParam("ratingCol") ? "ratingCol" : "labelCol"),
-                    col(OUTPUT),
-                    column(estimator, "weightCol")))
-        .filter(row -> row.getDouble(2) > 0)
-        .aggregate(
-            new FoldedLoss(),
-            (sums, row) -> sums.add(row.getDouble(2) * loss(metric, row), row.getDouble(2)),
-            FoldedLoss::merge)
-        .quality(
-            metric == null ? "hinge loss" : metric.label,
-            metric == null ? mean -> mean : metric::ofMean);
+    JavaRDD<Row> rows =
+        InternalRows.external(
+                model
+                    .transform(heldOut)
+                    .select(
+                        column(
+                            estimator, estimator.hasParam("ratingCol") ? "ratingCol" : "labelCol"),
+                        col(OUTPUT),
+                        column(estimator, "weightCol")))
+            .filter(row -> row.getDouble(2) > 0);
+    FitQuality loss =
+        rows.aggregate(
+                new FoldedLoss(),
+                (sums, row) -> sums.add(row.getDouble(2) * loss(metric, row), row.getDouble(2)),
+                FoldedLoss::merge)
+            .quality(
+                metric == null ? "hinge loss" : metric.label,
+                metric == null ? mean -> mean : metric::ofMean);
+    if (loss == null || !(model instanceof ClassificationModel<?, ?> classifier)) {
+      return loss;
+    }
+    Metric usual = classifier.numClasses() == 2 ? Metric.AUC : Metric.ACCURACY;
+    ValidationSums sums =
+        rows.aggregate(
+            new ValidationSums(usual),
+            (own, row) ->
+                own.addToMetric(
+                    score(metric, usual, row.getAs(1)), row.getDouble(0), row.getDouble(2)),
+            ValidationSums::merge);
+    return loss.with(usual, sums.result().metric());
+  }
+
+  /** Returns the predicted class, or the margin of two classes. */
+  private static double score(@Nullable Metric loss, Metric usual, Vector byClass) {
+    if (usual == Metric.ACCURACY) {
+      return byClass.argmax();
+    }
+    return loss == null ? byClass.apply(1) : Math.log(byClass.apply(1) / byClass.apply(0));
   }
 
   /** Returns null for the hinge loss. */

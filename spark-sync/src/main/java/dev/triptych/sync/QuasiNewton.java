@@ -160,7 +160,8 @@ final class QuasiNewton implements Algorithm {
           stopped =
               observer.see(
                   before + iteration, passes, () -> coordinates.weights(point), value, false);
-          boolean goesOn = stopped == null && passes < maxPasses;
+          // The first pass only finds a gradient, so even the shortest run takes another.
+          boolean goesOn = stopped == null && (passes < maxPasses || before + iteration == 0);
           if (goesOn && before + iteration > 0) {
             observer.offer(before + iteration, passes, () -> List.of(coordinates.weights(point)));
           }

@@ -3,6 +3,7 @@ package dev.triptych.core.metrics;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.DoubleUnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -12,14 +13,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param metric a loss, or NDCG
  * @param folds its values on parts of the rows, the same for all candidates; may be empty
+ * @param usual further metrics by name, which decide nothing
  */
-public record FitQuality(String metric, double value, List<Double> folds) {
+public record FitQuality(
+    String metric, double value, List<Double> folds, Map<String, Double> usual) {
   private static final double TOLERANCE = 0.02;
 
   /** A few hits decide an NDCG. */
   private static final double TOLERANCE_OF_RANKINGS = 0.1;
 
   private static final double STANDARD_ERRORS = 2;
+
+  public FitQuality(String metric, double value, List<Double> folds) {
+    this(metric, value, folds, Map.of());
+  }
+
+  /** Adds the usual metric, unless it is undefined, as the AUC of one class is. */
+  public FitQuality with(Metric other, double itsValue) {
+    return Double.isFinite(itsValue)
+        ? new FitQuality(metric, value, folds, Map.of(other.label, itsValue))
+        : this;
+  }
 
   public boolean isAboutAsGoodAs(FitQuality other) {
     return metric.equals(Metric.NDCG.label)

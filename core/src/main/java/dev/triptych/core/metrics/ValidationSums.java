@@ -57,14 +57,20 @@ public final class ValidationSums implements Serializable {
     for (int r = 0; r < block.numRows(); r++) {
       double score = scores[r];
       double label = block.label(r);
-      weight += block.weight(r);
       loss += ofScore == null ? 0 : block.weight(r) * ofScore.value(score, label);
-      if (histogram != null) {
-        histogram.add(score, label > 0, block.weight(r));
-      } else {
-        metricSum += block.weight(r) * term(score, label);
-      }
+      addToMetric(score, label, block.weight(r));
     }
+  }
+
+  /** Adds a row to the metric alone, and returns these sums. The score of accuracy is a class. */
+  public ValidationSums addToMetric(double score, double label, double rowWeight) {
+    weight += rowWeight;
+    if (histogram != null) {
+      histogram.add(score, label > 0, rowWeight);
+    } else {
+      metricSum += rowWeight * term(score, label);
+    }
+    return this;
   }
 
   private double term(double score, double label) {

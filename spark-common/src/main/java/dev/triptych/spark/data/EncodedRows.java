@@ -206,6 +206,12 @@ public final class EncodedRows implements AutoCloseable {
     }
   }
 
+  /** Returns the rows that a split would not hold out; a Spark job. */
+  public EncodedRows without(Holdout holdout) {
+    Input kept = Input.of(packed.blocks()).split(holdout).training();
+    return new EncodedRows(PackedRows.read(kept, !options.isIid()), options, encoding);
+  }
+
   /** Returns random rows with about this many stored values, in random order; a Spark job. */
   public ExampleBlock sample(int maxValues) {
     return ReadFailure.unwrapped(

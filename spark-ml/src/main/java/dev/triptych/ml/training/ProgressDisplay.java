@@ -49,7 +49,7 @@ public final class ProgressDisplay implements ProgressListener, AutoCloseable {
   private final PrintStream stream;
   private final LongSupplier clock;
   private final long startNanos;
-  private final Thread owner = Thread.currentThread();
+  private volatile Thread owner = Thread.currentThread();
   private @Nullable ScheduledFuture<?> ticks;
   private @Nullable DoubleSupplier budget;
   private double dueSeconds;
@@ -94,6 +94,11 @@ public final class ProgressDisplay implements ProgressListener, AutoCloseable {
         .filter(display -> display.owner.equals(Thread.currentThread()))
         .findFirst()
         .orElse(null);
+  }
+
+  /** Makes this the {@link #current} display of the calling thread instead. */
+  public void adopt() {
+    owner = Thread.currentThread();
   }
 
   /** Names the stage in the {@link #current} display. */
@@ -239,8 +244,14 @@ public final class ProgressDisplay implements ProgressListener, AutoCloseable {
             .orElse("");
   }
 
-  /** Returns text such as {@code epoch 2.5 of 10}, without a limit that is infinite. */
+  /**
+   * Returns text such as {@code epoch 2.5 of 10}, without a limit that is infinite. Of a very short
+   * run, it is a percentage.
+   */
   public static String epoch(double done, double all) {
+    if (0 < all && all < 0.1) {
+      return text("%.0f%%", 100 * Math.min(1, done / all));
+    }
     String limit =
         Double.isInfinite(all) ? "" : text(all == Math.rint(all) ? " of %.0f" : " of %.1f", all);
     return text("epoch %.1f", Math.min(done, all)) + limit;
