@@ -182,7 +182,8 @@ final class DateSpelling {
         + 3600 * if(get(f, 6) = '', {3}, pmod({3}, 12) + if(lower(get(f, 6)) = 'p', 12, 0)) \
         + 60 * ({4} - if(get(f, 7) = '-', -1, 1) * (60 * {8} + {9})) + {5}"""
             .formatted(firstYear == 0 ? FIRST_YEAR : firstYear, String.join("', '", MONTHS))
-            .replaceAll("\\{(\\d)}", "coalesce(try_cast(get(f, $1) AS INT), 0)");
+            // Casting an empty field would cost an exception in every row.
+            .replaceAll("\\{(\\d)}", "coalesce(try_cast(nullif(get(f, $1), '') AS INT), 0)");
     return "transform(array(split(%s, '#')), f -> %s)[0]".formatted(fields, seconds);
   }
 }
