@@ -105,6 +105,33 @@ class IncrementalLearnerIT {
     assertThat(ids(learner)).containsExactly(0L, 1L, 3L);
   }
 
+  @Test
+  void aFolderOfFormat3KeepsItsInitialModelAndItsUndoneBatch() throws IOException {
+    FileUtils.copyDirectory(new File("src/test/resources/checkpoints/learner-3"), folder.toFile());
+    IncrementalLearner<LogisticRegressionModel> learner =
+        IncrementalLearner.load(folder.toString());
+
+    assertThat(ids(learner)).containsExactly(0L);
+    assertThat(learner.model().coefficients().apply(7)).isEqualTo(1.5);
+    assertThatThrownBy(() -> inQuery(learner, 2)).hasMessageContaining("undone batches 1 to 1");
+    inQuery(learner, 1);
+    assertThat(ids(learner)).containsExactly(0L, 1L);
+  }
+
+  /** Writes that fixture into a folder. */
+  public static void main(String[] args) {
+    SparkSessions.local();
+    LogisticRegressionModel first =
+        new LogisticRegressionModel(
+            "first", Vectors.sparse(SIZE, new int[] {7}, new double[] {1.5}), 0);
+    var learner =
+        new LogisticRegression().setInitialModel(first).incremental(args[0]).setKeptRows(10);
+    inQuery(learner, 0);
+    inQuery(learner, 1);
+    learner.rollback(0);
+    System.exit(0);
+  }
+
   /** Updates in a thread that has the properties of a streaming query's. */
   private static void inQuery(IncrementalLearner<?> learner, int number) {
     SparkContext spark = SparkSessions.local().sparkContext();
