@@ -203,13 +203,16 @@ public record Experiment(
     Settings fit =
         own.with(Keys.VALIDATION_REQUEST, estimator == null ? ofProblem : restricted(ofProblem))
             .with(Keys.MIN_WORKERS, workers())
-            .with(Keys.OUTPUT, new Request.Output(true, compares()));
+            .with(Keys.OUTPUT, Request.Output.MODEL.streaming(true));
     if (estimator != null && !estimator.given().alwaysUsesStepSize()) {
       fit = fit.withoutForeignStepSize();
     }
     return !compares()
         ? fit
         : fit.with(Keys.SHARES_ROWS, true)
+            // Its bytes are compared, and calibrate the simulator.
+            .with(Keys.SPREADS, true)
+            .with(Keys.OUTPUT, new Request.Output(true, true, true, false))
             .with(Keys.EPOCHS, own.get(Keys.EPOCHS), "limits of the comparison")
             .with(Keys.TOLERANCE, own.get(Keys.TOLERANCE))
             .with(Keys.REFINEMENT, false, "comparisons time each mode alone");

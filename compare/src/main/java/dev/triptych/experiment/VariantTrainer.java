@@ -11,7 +11,6 @@ import dev.triptych.core.plan.MemoryPlan.LowerBound;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
 import dev.triptych.core.plan.Preparation;
-import dev.triptych.core.plan.Request;
 import dev.triptych.core.training.Budget;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.DivergenceRule;
@@ -226,7 +225,7 @@ final class VariantTrainer implements AutoCloseable {
       return Objects.requireNonNull(problem.training().ownSolver())
           .plan(ModeRunner.of(fit).request(), settings, fit.checkpoints(), fit.find(Keys.RESUME));
     }
-    fit = fit.with(Keys.OUTPUT, new Request.Output(!collects(variant), experiment.compares()));
+    fit = fit.with(Keys.OUTPUT, fit.get(Keys.OUTPUT).streaming(!collects(variant)));
     PlannedRun planned =
         session.plan(
             variant.mode() == Mode.SYNC ? inOwnFolder(fit) : fit,

@@ -99,12 +99,9 @@ public record Replicas(
         : ExecutorSpeeds.EQUAL;
   }
 
-  /**
-   * Returns true if messages need not be small. A timed run keeps those of a cluster, because its
-   * bytes are compared and calibrate the simulator.
-   */
+  /** Returns true if messages need not be small. */
   public boolean handOverArrays(Request request) {
-    return costs.resources().isLocal() && !request.rows().areShared();
+    return costs.resources().isLocal() && !request.rows().isSpread();
   }
 
   private static Choice<Integer> cores(int count, ReplicaCosts costs) {
@@ -127,7 +124,7 @@ public record Replicas(
     return request.suitsReplicas()
         && (Objects.requireNonNull(request.replicas()).count() != null
             || !resources.isLocal()
-            || !request.rows().areShared());
+            || !request.rows().isSpread());
   }
 
   /** Returns null, or why the default has no replicas. */
@@ -154,7 +151,7 @@ public record Replicas(
     Method.Family family = costs.family();
     if (asked != null) {
       return asked;
-    } else if (request.rows().areShared()) {
+    } else if (request.rows().isSpread()) {
       return new Choice<>(
           (int) Math.min(costs.numRows(), Math.max(2, resources.numExecutors())),
           "a comparison uses every executor");

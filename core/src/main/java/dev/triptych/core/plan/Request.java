@@ -36,15 +36,18 @@ public record Request(
    * @param minWorkers that the settings need where there is a worker per task slot; 0 for any
    *     number
    * @param replicas null if a setting refers to one worker per task slot
-   * @param areShared whether fits of several modes read them. They are then shuffled, standardized
-   *     and spread over all executors, which suits every algorithm
+   * @param areShared whether fits of several modes read them. They are then shuffled and
+   *     standardized, which suits every algorithm
+   * @param isSpread whether training is spread over all executors, and keeps the messages of a
+   *     network within one process, even if less would be faster
    */
   public record Rows(
       @Nullable Choice<Integer> workers,
       int minWorkers,
       @Nullable ReplicaRequest replicas,
       Balancing balancing,
-      boolean areShared) {}
+      boolean areShared,
+      boolean isSpread) {}
 
   /** How rows follow the speed of the workers. */
   public enum Balancing {
@@ -71,15 +74,18 @@ public record Request(
    *     was trained
    * @param hasExactTrace whether each trace point has the exact objective and any validation loss.
    *     The fit then ends at its last point, without final phases
+   * @param isScored whether the trace needs a held-out loss even where training does not, so that
+   *     rows are held out whatever the epochs, and end only a model that can overfit
    * @param isTable whether the model is a distributed table, which executors can fill from the
    *     servers and convert to the labels' unit
    */
-  public record Output(boolean streamsWeights, boolean hasExactTrace, boolean isTable) {
-    public static final Output TABLE = new Output(false, false, true);
+  public record Output(
+      boolean streamsWeights, boolean hasExactTrace, boolean isScored, boolean isTable) {
+    public static final Output MODEL = new Output(false, false, false, false);
+    public static final Output TABLE = new Output(false, false, false, true);
 
-    /** Describes a model that is no table. */
-    public Output(boolean streamsWeights, boolean hasExactTrace) {
-      this(streamsWeights, hasExactTrace, false);
+    public Output streaming(boolean streams) {
+      return new Output(streams, hasExactTrace, isScored, isTable);
     }
   }
 
@@ -158,7 +164,7 @@ public record Request(
 
   /** Returns the workers that a layout needs, or 0. A fit that may have replicas needs none. */
   public int requiredWorkers() {
-    return rows.areShared || rows.replicas == null || rows.replicas.conflict() != null
+    return rows.isSpread || rows.replicas == null || rows.replicas.conflict() != null
         ? rows.minWorkers
         : 0;
   }

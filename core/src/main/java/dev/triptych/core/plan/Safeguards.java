@@ -98,7 +98,7 @@ public record Safeguards(
   }
 
   private static boolean hasFixedEpochs(Request request) {
-    return request.limits().epochs() != null && !request.hasExactTrace();
+    return request.limits().epochs() != null && !request.output().isScored();
   }
 
   private static long maxOnDriver(long numRows, long numStored) {

@@ -55,7 +55,7 @@ public record ValidationPlan(
     boolean hasOtherEnd =
         !request.validationRequest().canOverfit()
             && !ModelFamily.metricOf(work.objective().model()).isRanking()
-            && (request.hasExactTrace() || request.validationRequest().target() != null);
+            && (request.output().isScored() || request.validationRequest().target() != null);
     return new ValidationPlan(
         size.numRows,
         size.fitsDriver(),

@@ -26,7 +26,12 @@ enum FrontEnd {
     return new Request(
         method,
         new Request.Rows(
-            set(given.workers), isEstimator ? 0 : 2, given.replicas, given.balancing, compares()),
+            set(given.workers),
+            isEstimator ? 0 : 2,
+            given.replicas,
+            given.balancing,
+            compares(),
+            compares()),
         steps,
         new Request.StepRules(this == SAME_OPTIMIZER, isEstimator),
         new Request.Limits(
@@ -45,7 +50,7 @@ enum FrontEnd {
             ? new Choice<>(false, "comparisons time each mode alone")
             : set(given.refinement),
         validation,
-        new Request.Output(!isEstimator, compares()));
+        new Request.Output(!isEstimator, compares(), compares(), false));
   }
 
   private static <T> Choice<T> set(T value) {

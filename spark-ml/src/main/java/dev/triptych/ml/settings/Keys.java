@@ -299,11 +299,14 @@ public final class Keys {
   /** See {@link Request.Rows}. */
   public static final Key<Boolean> SHARES_ROWS = Key.<Boolean>derived().withDefault(false);
 
+  /** See {@link Request.Rows}. */
+  public static final Key<Boolean> SPREADS = Key.<Boolean>derived().withDefault(false);
+
   public static final Key<Request.StepRules> STEP_RULES =
       Key.<Request.StepRules>derived().withDefault(new Request.StepRules(false, false));
 
   public static final Key<Request.Output> OUTPUT =
-      Key.<Request.Output>derived().withDefault(new Request.Output(false, false));
+      Key.<Request.Output>derived().withDefault(Request.Output.MODEL);
 
   // Sync.
 

@@ -119,7 +119,8 @@ public abstract sealed class ModeRunner permits SyncRunner, AsyncRunner, GossipR
             settings.get(Keys.MIN_WORKERS),
             settings.find(Keys.LAYOUT),
             balancing,
-            settings.get(Keys.SHARES_ROWS)),
+            settings.get(Keys.SHARES_ROWS),
+            settings.get(Keys.SPREADS)),
         settings.steps(),
         settings.get(Keys.STEP_RULES),
         new Request.Limits(

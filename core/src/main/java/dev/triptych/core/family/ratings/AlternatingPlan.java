@@ -46,7 +46,7 @@ public record AlternatingPlan(
             ? saved.isValidated()
             : model.loss.hasBiases() && !asked.isPenaltySet();
     if (!validatesByDefault
-        && !request.hasExactTrace()
+        && !request.output().isScored()
         && asked.target() == null
         && !safeguards.heldOut().reason().equals(Choice.SET)) {
       return new AlternatingPlan(

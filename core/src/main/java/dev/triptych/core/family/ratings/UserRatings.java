@@ -47,7 +47,7 @@ public record UserRatings(ItemFactors model) implements RowKind {
   static Safeguards safeguards(Request given, long numRatings, boolean isImplicit) {
     long numRanked = Math.min(numRatings / 10, MAX_RANKED_EVENTS);
     if (isImplicit
-        && given.hasExactTrace()
+        && given.output().isScored()
         && given.limits().target() == null
         && given.validationRequest().validationFraction() == null
         && numRanked >= Safeguards.MIN_VALIDATION_ROWS) {

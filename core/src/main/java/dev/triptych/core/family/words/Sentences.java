@@ -46,13 +46,15 @@ public record Sentences(SkipGram model) implements RowKind {
         "%,d sentences, %,d tokens, %,d words", data.numRows(), data.numStored(), model.numWords());
   }
 
-  /** Only comparisons hold out sentences by default. */
+  /** By default, sentences are held out only for a scored trace. */
   @Override
   public Safeguards safeguards(Request given, long numRows, long numTokens) {
     Request request = withReplicas(given);
     ValidationRequest asked = request.validationRequest();
     boolean validates =
-        request.hasExactTrace() || asked.hasValidationRows() || asked.validationFraction() != null;
+        request.output().isScored()
+            || asked.hasValidationRows()
+            || asked.validationFraction() != null;
     // The pairs of a sentence store about twice as much as its tokens.
     return new Safeguards(
         request,
