@@ -32,7 +32,7 @@ public final class ComparisonKeys {
               Domain.DURATION.where(time -> time.toMillis() > 0, "a positive duration such as 5m"))
           .withOption(
               "D",
-              "compare: time limit for the whole command, such as 90s or 5m; data that is too large for it is sampled (default: 5m, or 60s on the default data; none with --epochs, --seeds or checkpoints).");
+              "compare: time limit for the whole command, such as 90s or 5m; the modes start on a sample, which grows while there is time (default: 5m, or 60s on the default data; none with --epochs, --seeds or checkpoints).");
 
   public static final Key<Integer> SEEDS =
       key(Setting.SEEDS, Domain.atLeast(1))

@@ -3,6 +3,7 @@ package dev.triptych.experiment;
 import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.training.RunStoppedException;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
@@ -189,7 +190,10 @@ final class FitMeasure implements Trials.Measure {
             problem.objective().model(), problem.data().numStored(), problem.data().numRows());
     restrict(
         budget.isLimited() && fitter.canSample() && !modes.isEmpty()
-            ? SampleSizes.first(work, problem.facts().rows())
+            ? SampleSizes.first(
+                work,
+                ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.CONVEX),
+                problem.facts().rows())
             : 1);
     Map<Entry, TrainingRun> runs = new LinkedHashMap<>();
     double seconds = 0;

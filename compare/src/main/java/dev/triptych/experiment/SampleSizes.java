@@ -15,6 +15,9 @@ final class SampleSizes {
   /** The multiplications of a pass over the first sample. */
   private static final double FIRST_WORK = 1 << 22;
 
+  /** A model that is not convex takes more epochs, and its mini-batches cost more than a pass. */
+  private static final double NONCONVEX_COST = 8;
+
   private static final double MIN_EXAMPLES = 2000;
 
   /** A smaller step would cost nearly as much again, and show little more. */
@@ -31,8 +34,11 @@ final class SampleSizes {
   private final TreeMap<Double, Double> secondsByShare = new TreeMap<>();
 
   /** Returns the share to start with, given the work of a pass over all examples. */
-  static double first(double work, long numExamples) {
-    return rounded(Math.max(FIRST_WORK / work, MIN_EXAMPLES / (double) numExamples));
+  static double first(double work, boolean isConvex, long numExamples) {
+    return rounded(
+        Math.max(
+            FIRST_WORK / (isConvex ? work : NONCONVEX_COST * work),
+            MIN_EXAMPLES / (double) numExamples));
   }
 
   /** Returns the share to try after one that was too small to be fitted. */

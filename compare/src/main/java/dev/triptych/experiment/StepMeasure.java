@@ -203,7 +203,9 @@ final class StepMeasure implements Trials.Measure {
             .filter(each -> each.mode() != Mode.MLLIB && labels.add(each.label()))
             .toList();
     double kept =
-        experiment.isAdaptive() ? (1 - MAX_WARM_UP_SHARE) * budget.trainingSecondsLeft() : 0;
+        experiment.isAdaptive()
+            ? (1 - MAX_WARM_UP_SHARE / (followsFits ? 2 : 1)) * budget.trainingSecondsLeft()
+            : 0;
     double most = experiment.isRace() ? MAX_WARM_UP_SECONDS : MAX_FIXED_WARM_UP_SECONDS;
     for (Variant variant : cold) {
       // The search for the optimum has already run most of the code of full passes.

@@ -27,14 +27,17 @@ record FitText(RunsFile file, WholeFits ranking) {
                 : file.sample() != null ? " on a sample" : "");
     List<Candidate> open = ranking.open();
     if (!open.isEmpty()) {
-      return "Undecided: use %s for now. Its whole fit took %s, but %s. %s"
+      return "Undecided: use %s for now. Its %s took %s, but %s. %s"
           .formatted(
               advised.label(),
+              advised.isCold() ? "warm-up" : "whole fit",
               time,
               Words.and(open.stream().map(this::outcome).toList()),
               remedy());
     }
-    String start = "Use %s: its whole fit took %s".formatted(advised.label(), time);
+    String start =
+        "Use %s: its %s took %s"
+            .formatted(advised.label(), advised.isCold() ? "warm-up" : "whole fit", time);
     if (given != null && ranking.isWorse(given)) {
       return "%s, and the model of %s was worse.".formatted(start, given.label());
     }
@@ -227,7 +230,7 @@ record FitText(RunsFile file, WholeFits ranking) {
     List<Candidate> cold = ranking.finished().stream().filter(Candidate::isCold).toList();
     if (!cold.isEmpty()) {
       notes.add(
-          "The times and models of %s are those of a warm-up on %s of the %s, which includes JIT compilation."
+          "The results of %s are those of a warm-up on %s of the %s, which includes JIT compilation."
               .formatted(
                   Words.and(cold.stream().map(Candidate::label).toList()),
                   Words.percent(typical(cold.get(0)).share()),
@@ -262,7 +265,8 @@ record FitText(RunsFile file, WholeFits ranking) {
             fitted < 1
                 ? Words.percent(fitted) + (file.sample() == null ? " of the rows" : "")
                 : "");
-    return "To fit the budget, the fits and their saved models used a sample: %s. ".formatted(used)
+    return "To fit the budget, the fits%s used a sample: %s. "
+            .formatted(file.command() == null ? "" : " and their saved models", used)
         + (advised.isCold()
             ? "On all rows, the ranking may differ."
             : loaded == null

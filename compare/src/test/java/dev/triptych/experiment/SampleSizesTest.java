@@ -11,7 +11,7 @@ class SampleSizesTest {
   @ParameterizedTest
   @CsvSource({"1e6, 50000, 1", "1e7, 50000, 1", "1e8, 400000, 0.042", "1e10, 100000, 0.02"})
   void onlyLargeDataStartsWithASample(double work, long numExamples, double share) {
-    assertThat(SampleSizes.first(work, numExamples)).isEqualTo(share);
+    assertThat(SampleSizes.first(work, true, numExamples)).isEqualTo(share);
   }
 
   @ParameterizedTest
