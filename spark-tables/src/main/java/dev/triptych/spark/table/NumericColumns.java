@@ -277,7 +277,7 @@ final class NumericColumns {
   }
 
   private static boolean isInteger(FeatureDraft feature) {
-    return !feature.column.numbers().hasFractions && !feature.column.profile().needsCleaning;
+    return !feature.column.numbers().hasFractions;
   }
 
   /** Adds the candidates with a positive score, the best first. */

@@ -450,4 +450,21 @@ class ColumnRemediesIT {
         .hasSize(numWarnings)
         .allMatch(line -> line.contains("are different IDs"));
   }
+
+  @Test
+  void codesWithThousandsSeparatorsAreStillCategories() throws IOException {
+    double[] levels = random.doubles(12, 0, 100).toArray();
+    Path file =
+        tables.write(
+            "label,shop",
+            180,
+            i ->
+                String.format(
+                    Locale.ROOT,
+                    "%.2f,\"%,d\"",
+                    levels[i * 7 % 12] + random.nextGaussian(),
+                    4001 + 83 * (i * 7 % 12)));
+
+    assertThat(kinds(encoder().fit(tables.read(file), null).schema())).contains("shop ONE_HOT");
+  }
 }
