@@ -2,7 +2,8 @@ import sys
 
 import pytest
 from pyspark.errors import IllegalArgumentException
-from pyspark.ml import recommendation
+from pyspark.ml import Pipeline, recommendation
+from pyspark.ml.feature import VectorAssembler
 
 import triptych
 from conftest import classic_only
@@ -143,3 +144,14 @@ def test_the_best_estimator_keeps_the_params_of_pysparks(spark):
     assert (model.rank, model.getUserCol(), result.best_estimator.getImplicitPrefs()) == (3, "listener", True)
     assert triptych.trace(model).tail(1)[0].objective == pytest.approx(result.runs["objective"][0], rel=1e-4)
     assert result.failures == {}
+
+
+@classic_only
+def test_a_pipeline_is_compared_on_test_rows(spark):
+    rows = spark.range(300).selectExpr("sin(id) AS x", "double(sin(id) + cos(7 * id) > 0) AS label")
+    pipeline = Pipeline(stages=[VectorAssembler(inputCols=["x"], outputCol="features"), LogisticRegression()])
+
+    result = triptych.compare(rows, estimator=pipeline, test=rows.selectExpr("-x AS x", "label"), modes="sync", seeds=1)
+
+    assert float(result.summary.splitlines()[2].split()[-1]) < 0.3  # The AUC.
+    assert result.best_estimator.fit(rows).stages[-1].coefficients[0] > 1

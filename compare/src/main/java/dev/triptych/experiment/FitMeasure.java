@@ -151,7 +151,7 @@ final class FitMeasure implements Trials.Measure {
     budget.overrun(maxOverrun);
     Map<Entry, TrainingRun> runs = warmUpOnFirstSample();
     budget.overrun(0);
-    reserved = reserves ? Math.max(reserved, sizes.measured(share)) : 0;
+    reserved = reserves ? Math.max(reserved, ROUNDS_PER_RACE / 2 * sizes.measured(share)) : 0;
     for (Double next = nextShare(); next != null && grow(next, runs); ) {
       next = nextShare();
     }

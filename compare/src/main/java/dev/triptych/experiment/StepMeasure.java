@@ -52,6 +52,11 @@ final class StepMeasure implements Trials.Measure {
   /** Wall-clock time over training time, where the trace needs passes of its own. */
   private static final double EVALUATION_OVERHEAD = 2;
 
+  /**
+   * The same after whole fits, whose sample can be so small that starting jobs takes most of a run.
+   */
+  private static final double OVERHEAD_AFTER_FITS = 4;
+
   /** Work is cancelled when it takes this many times its share. */
   private static final double MAX_OVERRUN = 2;
 
@@ -315,7 +320,10 @@ final class StepMeasure implements Trials.Measure {
     double maxSeconds =
         hasRun(variant)
             ? Double.POSITIVE_INFINITY
-            : wallSeconds / (trainer.takesFullPasses(variant) ? 1 : EVALUATION_OVERHEAD);
+            : wallSeconds
+                / (trainer.takesFullPasses(variant)
+                    ? 1
+                    : followsFits ? OVERHEAD_AFTER_FITS : EVALUATION_OVERHEAD);
     Budget end = limits.of(variant, round.isDeep(), maxSeconds);
     Boolean isDeep = hasDeepModel.get(variant.label());
     boolean keep = !variant.isExtra() && (isDeep == null || (!isDeep && round.isDeep()));

@@ -22,13 +22,17 @@ import dev.triptych.report.RunsFile;
 import dev.triptych.report.WholeFits;
 import dev.triptych.testing.Sampled;
 import dev.triptych.testing.SparkSessions;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.spark.ml.Estimator;
+import org.apache.spark.ml.Pipeline;
+import org.apache.spark.ml.PipelineStage;
 import org.apache.spark.ml.feature.VectorAssembler;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.functions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +76,61 @@ class EstimatorComparisonIT {
         new ALS().setRank(2).setRegParam(0.05),
         new ALS().setRank(4).setNonnegative(true),
         new ALS().setRank(2).setImplicitPrefs(true));
+  }
+
+  @Test
+  void aPipelineIsScoredOnGivenRowsBesideMllib() {
+    Pipeline pipeline =
+        new Pipeline()
+            .setStages(
+                new PipelineStage[] {
+                  new VectorAssembler().setInputCols(new String[] {"a", "b"}).setOutputCol("x"),
+                  new LogisticRegression().setFeaturesCol("x").setRegParam(0.01)
+                });
+    Dataset<Row> flipped = rows().withColumn("label", functions.expr("1 - label"));
+
+    Comparison done =
+        Comparison.builder()
+            .data(rows())
+            .estimator(pipeline)
+            .test(flipped)
+            .option("modes", "sync,mllib")
+            .option("seeds", "1")
+            .run(SparkSessions.local());
+
+    assertThat(done.file().fits().advised().quality().usual().get("AUC")).isLessThan(0.2);
+    assertThat(done.toString())
+        .containsPattern("MLlib took .* at about the same held-out log loss")
+        .contains("1 executor with");
+    assertThat(((Pipeline) done.bestEstimator()).fit(rows()).stages()).hasSize(2);
+  }
+
+  @Test
+  void aSampleOfSentencesKeepsItsVocabulary() {
+    Dataset<Row> sentences =
+        SparkSessions.local()
+            .range(0, 40_000, 1, 2)
+            .selectExpr("transform(sequence(1, 6), k -> string(pmod(hash(id, k), 200))) AS words");
+    var words = new dev.triptych.ml.feature.Word2Vec();
+    words
+        .setInputCol("words")
+        .setOutputCol("vector")
+        .setVectorSize(50)
+        .setMinCount(1000)
+        .setMaxIter(1);
+
+    Comparison done =
+        Comparison.builder()
+            .data(sentences)
+            .estimator(words)
+            .option("modes", "sync")
+            .option("seeds", "1")
+            .budget(Duration.ofMinutes(10))
+            .run(SparkSessions.local());
+
+    WholeFits fits = done.file().fits();
+    assertThat(fits.smaller().get(0).share()).isLessThan(0.1);
+    assertThat(fits.fitShare()).isEqualTo(1);
   }
 
   /** Returns the lines of a plan that name the solver. */

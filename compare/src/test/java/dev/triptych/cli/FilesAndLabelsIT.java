@@ -269,6 +269,10 @@ class FilesAndLabelsIT {
     succeed("recommend --model @m --users 007 --out @top.csv");
 
     assertThat(column("top.csv", 1)).containsExactly("a");
+
+    write("stock.csv", "item", 1, i -> "b");
+    succeed("recommend --model @m --users 7,007 --items @stock.csv --out @offered.csv");
+    assertThat(column("offered.csv", 1)).containsExactly("b");
   }
 
   @Test

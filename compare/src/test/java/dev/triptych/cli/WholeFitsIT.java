@@ -94,4 +94,19 @@ class WholeFitsIT {
         .containsExactly(false, false, true);
     assertThat(file.runs().get(2).counters().get(LinkBytes.TOTAL)).isPositive();
   }
+
+  @Test
+  void oneEpochOfLbfgsUpdatesTheModel(@TempDir Path out) {
+    CommandLineRun run =
+        CommandLineRun.of(
+            "compare",
+            "--data=synthetic:clicklog,rows=500,features=50",
+            "--modes=sync",
+            "--epochs=1",
+            "--no-weights",
+            "--out=" + out);
+
+    assertThat(run.status()).as(run.err()).isZero();
+    assertThat(ReportFiles.read(out).runs().get(0).finalObjective()).isLessThan(0.68);
+  }
 }

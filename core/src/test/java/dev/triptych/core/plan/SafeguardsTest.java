@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.optimizer.SmoothedAdaGrad;
 import java.util.List;
@@ -115,5 +117,33 @@ class SafeguardsTest {
                 ::plan)
         .isInstanceOf(InvalidInputException.class)
         .hasMessageEndingWith("use fewer rows, or --parallelism data with --aggregation tree");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000, 1, true", "5000000, 1, false", "5000000, 2000, true"})
+  void aWideModelComesToTheDriverOnlyToBeStandardized(
+      int numFeatures, double value, boolean expected) {
+    Scenario scenario =
+        new Scenario(Method.Family.SERVER, 1000, numFeatures, 4, Scenario.Values.ONE_HOT);
+    Request request = scenario.request();
+    Request streaming =
+        new Request(
+            request.method(),
+            request.rows(),
+            request.steps(),
+            request.stepRules(),
+            request.limits(),
+            null,
+            null,
+            null,
+            request.validationRequest(),
+            Request.Output.MODEL.streaming(true));
+    ExampleBlock rows =
+        ExampleBlock.dense(1, new double[] {1, -1}, new double[] {value, value + 1});
+
+    assertThat(
+            Preparation.needsDriver(
+                streaming, new LinearModel(new LogisticLoss(), numFeatures, true), () -> rows))
+        .isEqualTo(expected);
   }
 }
