@@ -4,18 +4,13 @@ import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.ModelFamily;
-import dev.triptych.core.training.RunStoppedException;
-import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.experiment.Fitter.Setup;
 import dev.triptych.experiment.Scheduler.Need;
 import dev.triptych.experiment.Scheduler.Round;
-import dev.triptych.ml.training.FitClock;
-import dev.triptych.report.RunsFile.Question;
 import dev.triptych.report.WholeFits;
 import dev.triptych.report.WholeFits.Candidate;
 import dev.triptych.report.WholeFits.Timing;
-import dev.triptych.spark.worker.NetworkMeasurement;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,21 +34,6 @@ final class FitMeasure implements Trials.Measure {
 
   /** Fewer rows say nothing about a model's quality or time. */
   private static final int MIN_PART = 20;
-
-  /** Of the budget; fits take from it only while the advice or its time is open. */
-  private static final double RACE_SHARE = 0.5;
-
-  /** Of the budget; kept for the runs with the same optimizer. */
-  private static final double RESERVED_SHARE = 0.25;
-
-  /**
-   * By this share of the budget, plus the time of loading, the first round of each kind may end
-   * late.
-   */
-  private static final double MAX_OVERRUN = 0.12;
-
-  /** The time of a race, in rounds of whole fits on the same rows. */
-  private static final double ROUNDS_PER_RACE = 3;
 
   /** How many times as long as the advised candidate a warm-up may take. */
   private static final double PATIENCE = 10;
@@ -88,16 +68,6 @@ final class FitMeasure implements Trials.Measure {
     }
   }
 
-  private record Timed(
-      Fitter.Result result,
-      TrainingRun run,
-      Map<String, Double> stages,
-      @Nullable FitQuality quality) {
-    double seconds() {
-      return stages.values().stream().mapToDouble(Double::doubleValue).sum();
-    }
-  }
-
   private final Trials trials;
   private final TimeBudget budget;
   private final Experiment experiment;
@@ -105,6 +75,7 @@ final class FitMeasure implements Trials.Measure {
   private final RunLog log;
   private final Fitter fitter;
   private final FitLayouts layouts;
+  private final FitBudget time;
   private final boolean hasTestSet;
 
   // By label.
@@ -115,9 +86,7 @@ final class FitMeasure implements Trials.Measure {
   private double share = 1;
   private double warmUpShare = 1;
   private @Nullable Double raceShare;
-  private double reserved;
-  private double maxOverrun;
-  private double secondsForRace;
+
   private int numRounds;
 
   /** Lists each variant with its default plan, the given mode first; may run Spark jobs. */
@@ -134,6 +103,7 @@ final class FitMeasure implements Trials.Measure {
         .filter(each -> !each.slowed())
         .sorted(Comparator.comparing(each -> each.mode() != fitter.givenMode()))
         .forEachOrdered(each -> add(trials.prepare(() -> layouts.usual(each)), null));
+    this.time = new FitBudget(budget, !raced().isEmpty());
   }
 
   private Entry add(Setup setup, @Nullable Entry usual) {
@@ -142,16 +112,10 @@ final class FitMeasure implements Trials.Measure {
 
   @Override
   public List<Variant> warmUp() {
-    double atFirst = budget.trainingSecondsLeft();
-    boolean reserves = !raced().isEmpty() && Double.isFinite(atFirst);
-    reserved = reserves ? RESERVED_SHARE * atFirst : 0;
-    secondsForRace = reserves ? RACE_SHARE * atFirst : 0;
-    maxOverrun =
-        budget.isLimited() ? budget.secondsUsed() + MAX_OVERRUN * budget.totalSeconds() : 0;
-    budget.overrun(maxOverrun);
+    time.allowOverrun(true);
     Map<Entry, TrainingRun> runs = warmUpOnFirstSample();
-    budget.overrun(0);
-    reserved = reserves ? Math.max(reserved, ROUNDS_PER_RACE / 2 * sizes.measured(share)) : 0;
+    time.allowOverrun(false);
+    time.expectRound(sizes.measured(share));
     for (Double next = nextShare(); next != null && grow(next, runs); ) {
       next = nextShare();
     }
@@ -166,19 +130,14 @@ final class FitMeasure implements Trials.Measure {
     while (!waiting.isEmpty()) {
       Entry entry = waiting.remove();
       if (entry.timings.isEmpty()
-          && (entry.usual == null || affordsAnother(ranking(), secondsLeft()))) {
-        fit(entry, 0, secondsForWarmUp(waiting.size() + 1, secondsLeft()));
+          && (entry.usual == null || affordsAnother(ranking(), time.secondsLeft()))) {
+        fit(entry, 0, secondsForWarmUp(waiting.size() + 1, time.secondsLeft()));
       }
     }
     List<Variant> warm =
         ranking().finished().stream().map(each -> entry(each.label()).variant).toList();
     scheduler = new Scheduler(warm, false);
     return warm;
-  }
-
-  /** Returns the seconds that whole fits may still take. */
-  private double secondsLeft() {
-    return budget.trainingSecondsLeft() - reserved;
   }
 
   /** Returns the run of each mode that has finished. */
@@ -195,16 +154,17 @@ final class FitMeasure implements Trials.Measure {
                 ModelFamily.of(problem.objective().model()).has(ModelFamily.Trait.CONVEX),
                 problem.facts().rows())
             : 1);
+    announce();
     Map<Entry, TrainingRun> runs = new LinkedHashMap<>();
     double seconds = 0;
     for (Entry entry : modes) {
       double left = budget.trainingSecondsLeft();
-      Timed timed =
+      TimedFit timed =
           log.isEmpty()
               ? firstWarmUp(entry)
               : fit(entry, 0, secondsForWarmUp(modes.size() - modes.indexOf(entry), left));
       if (timed != null) {
-        runs.put(entry, timed.run);
+        runs.put(entry, timed.run());
         seconds += timed.seconds();
       }
     }
@@ -215,8 +175,8 @@ final class FitMeasure implements Trials.Measure {
   /**
    * A sample that cannot be fitted, for example for lack of a class, is replaced by a larger one.
    */
-  private @Nullable Timed firstWarmUp(Entry entry) {
-    Timed timed = attempt(entry, 0, budget.trainingSecondsLeft(), share < 1);
+  private @Nullable TimedFit firstWarmUp(Entry entry) {
+    TimedFit timed = attempt(entry, 0, budget.trainingSecondsLeft(), share < 1);
     if (timed == null
         && share < 1
         && budget.trainingSecondsLeft() > 0
@@ -232,10 +192,10 @@ final class FitMeasure implements Trials.Measure {
     boolean isComplete =
         entries.values().stream()
             .allMatch(each -> each.variant.mode() == Mode.MLLIB || log.indexOf(each.variant) >= 0);
-    return isComplete && !log.isEmpty() ? sizes.next(secondsLeft()) : null;
+    return isComplete && !log.isEmpty() ? sizes.next(time.secondsLeft()) : null;
   }
 
-  /** Warms up on a larger sample, which replaces the current one only if every mode finishes. */
+  /** Warms up on a larger sample, which replaces the current one unless a mode runs out of time. */
   private boolean grow(double larger, Map<Entry, TrainingRun> runs) {
     double before = share;
     Map<String, Double> seconds = new LinkedHashMap<>();
@@ -243,19 +203,25 @@ final class FitMeasure implements Trials.Measure {
         .forEach(entry -> seconds.put(entry.variant.label(), entry.timings.get(0).seconds()));
     WholeFits.Sample sample = new WholeFits.Sample(warmUpShare, seconds);
     restrict(larger);
-    Map<Entry, Timed> results = new LinkedHashMap<>();
-    for (Entry entry : runs.keySet()) {
-      Timed timed = attempt(entry, 0, secondsLeft() - sizes.secondsOfRound(), true);
-      if (timed == null) {
+    announce();
+    Map<Entry, TimedFit> results = new LinkedHashMap<>();
+    for (Entry entry : List.copyOf(runs.keySet())) {
+      TimedFit timed = attempt(entry, 0, time.secondsLeft() - sizes.secondsOfRound(), false);
+      if (timed != null) {
+        results.put(entry, timed);
+      } else if (log.hasFailed(entry.variant)) {
+        forget(entry); // It would fail on all rows too.
+        runs.remove(entry);
+      } else {
         restrict(before);
         return false;
       }
-      results.put(entry, timed);
     }
     smaller.add(sample);
     results.forEach(
-        (entry, timed) -> runs.put(entry, Objects.requireNonNull(record(entry, 0, timed, 0)).run));
-    sizes.record(share, results.values().stream().mapToDouble(Timed::seconds).sum());
+        (entry, timed) ->
+            runs.put(entry, Objects.requireNonNull(record(entry, 0, timed, 0)).run()));
+    sizes.record(share, results.values().stream().mapToDouble(TimedFit::seconds).sum());
     return true;
   }
 
@@ -269,12 +235,11 @@ final class FitMeasure implements Trials.Measure {
     share = sample;
     warmUpShare = splits ? WARM_UP_ROWS * sample : sample;
     fitter.restrict(sample, splits ? WARM_UP_ROWS : 1);
-    trials
-        .runner
-        .progress()
-        .announce(
-            "whole fits: warm-up"
-                + (sample < 1 ? " on " + Choice.number(100 * sample) + "% of the rows" : ""));
+  }
+
+  private void announce() {
+    String rows = share < 1 ? " on " + Choice.number(100 * share) + "% of the rows" : "";
+    trials.runner.progress().announce("whole fits: warm-up" + rows);
   }
 
   /** Returns true if one more warm-up leaves time for two warm fits of each candidate so far. */
@@ -305,7 +270,7 @@ final class FitMeasure implements Trials.Measure {
     if (log.isEmpty()) {
       return null;
     }
-    budget.overrun(numRounds == 0 ? maxOverrun : 0);
+    time.allowOverrun(numRounds == 0);
     Map<Variant, Need> needs = new LinkedHashMap<>();
     needs(ranking(), numRounds++)
         .forEach(
@@ -313,9 +278,7 @@ final class FitMeasure implements Trials.Measure {
               needs.put(entry(candidate.label()).variant, need);
               scheduler.expect(entry(candidate.label()).variant, cost(candidate));
             });
-    return needs.isEmpty()
-        ? null
-        : scheduler.next(needs, secondsLeft(), budget.trainingSecondsLeft() - secondsForRace);
+    return needs.isEmpty() ? null : scheduler.next(needs, time.secondsLeft(), time.spareSeconds());
   }
 
   /**
@@ -367,16 +330,21 @@ final class FitMeasure implements Trials.Measure {
   @Override
   public void time(Variant variant, Round round) {
     if (!log.hasFailed(variant)) {
-      fit(entry(variant.label()), round.repetition() + 1, secondsLeft() + reserved / 2);
+      fit(entry(variant.label()), round.repetition() + 1, time.secondsOfFit());
     }
   }
 
   /** Times and records one fit; round 0 is the warm-up. Returns null unless it has finished. */
-  private @Nullable Timed fit(Entry entry, int round, double maxSeconds) {
+  private @Nullable TimedFit fit(Entry entry, int round, double maxSeconds) {
     double allowed = Math.min(maxSeconds, budget.trainingSecondsLeft());
     return allowed <= 0
         ? null
         : record(entry, round, attempt(entry, round, allowed, false), allowed);
+  }
+
+  private void forget(Entry failed) {
+    entries.remove(failed.variant.label());
+    log.remove(failed.variant);
   }
 
   private int repetition(int round) {
@@ -388,7 +356,7 @@ final class FitMeasure implements Trials.Measure {
    *
    * @param mayRefuse whether invalid input ends only this fit, and not the mode
    */
-  private @Nullable Timed attempt(Entry entry, int round, double seconds, boolean mayRefuse) {
+  private @Nullable TimedFit attempt(Entry entry, int round, double seconds, boolean mayRefuse) {
     String title = entry.variant.label() + (round == 0 ? ", warm-up" : ", whole fit " + round);
     return trials.attempt(
         entry.variant,
@@ -397,7 +365,17 @@ final class FitMeasure implements Trials.Measure {
         seconds,
         step -> {
           try {
-            return timed(entry, round, repetition(round), step);
+            int repetition = repetition(round);
+            ResultSink sink =
+                repetition == 0 && entry.usual == null ? trials.sink : ResultSink.NONE;
+            return TimedFit.of(
+                trials.runner.spark().sparkContext(),
+                fitter,
+                entry.setup,
+                repetition,
+                round == 0,
+                sink,
+                step);
           } catch (IllegalArgumentException e) {
             if (mayRefuse) {
               return null;
@@ -408,27 +386,28 @@ final class FitMeasure implements Trials.Measure {
   }
 
   /** Logs a fit, or with null one that was stopped after the allowed seconds or has failed. */
-  private @Nullable Timed record(Entry entry, int round, @Nullable Timed timed, double allowed) {
+  private @Nullable TimedFit record(
+      Entry entry, int round, @Nullable TimedFit timed, double allowed) {
     Variant variant = entry.variant;
     long seed = experiment.seed() + repetition(round);
     double used = round == 0 ? warmUpShare : share;
     entry.timings.removeIf(each -> each.round() == round);
     if (timed != null) {
-      entry.timings.add(new Timing(round, seed, used, true, timed.seconds(), timed.stages));
+      entry.timings.add(new Timing(round, seed, used, true, timed.seconds(), timed.stages()));
       RunLog.Entry logged =
-          log.add(variant, timed.result.trained().with(timed.run), null, timed.result.recipe());
+          log.add(
+              variant, timed.result().trained().with(timed.run()), null, timed.result().recipe());
       if (repetition(round) == 0) {
         log.keep(logged, entry.usual == null);
-        entry.layout = layouts.describe(timed.run);
-        entry.numTrainers = timed.run.workers().size();
+        entry.layout = layouts.describe(timed.run());
+        entry.numTrainers = timed.run().workers().size();
       }
-      entry.quality = round == 0 ? timed.quality : entry.quality;
+      entry.quality = round == 0 ? timed.quality() : entry.quality;
     } else if (!budget.isStopped()) {
       entry.timings.add(new Timing(round, seed, used, false, allowed, Map.of()));
     }
     if (log.hasFailed(variant)) {
-      entries.remove(variant.label());
-      log.remove(variant);
+      forget(entry);
     }
     if (!log.isEmpty()) {
       log.describe(ranking());
@@ -436,45 +415,6 @@ final class FitMeasure implements Trials.Measure {
       log.publish();
     }
     return timed;
-  }
-
-  /** A warm-up is also scored, off the clock. */
-  private Timed timed(Entry entry, int round, int repetition, Progress.Step progress) {
-    fitter.prepare();
-    Timed timed = clocked(entry, round, repetition, progress);
-    return round > 0
-        ? timed
-        : new Timed(timed.result, timed.run, timed.stages, timed.result.quality().get());
-  }
-
-  private Timed clocked(Entry entry, int round, int repetition, Progress.Step progress) {
-    try (NetworkMeasurement network =
-            NetworkMeasurement.start(trials.runner.spark().sparkContext());
-        FitClock clock = new FitClock(round > 0)) {
-      boolean isSaved = repetition == 0 && entry.usual == null;
-      Fitter.Result result =
-          fitter.fit(
-              entry.setup,
-              repetition,
-              round == 0,
-              isSaved ? trials.sink : ResultSink.NONE,
-              progress);
-      Map<String, Double> stages = clock.stages();
-      TrainingRun run =
-          result
-              .trained()
-              .run()
-              .withSetting(Question.SETTING, Question.BEST_EFFORT.optionName())
-              .withSetting(WholeFits.CANDIDATE, entry.variant.label());
-      if (run.stopReason() == StopReason.DIVERGED) {
-        throw new RunStoppedException(
-            "%s diverged at update %d; try a smaller --step-size"
-                .formatted(entry.variant.label(), run.divergedAtUpdate()));
-      }
-      progress.end(run);
-      return new Timed(
-          result, network == null ? run : run.withCounters(network.counters()), stages, null);
-    }
   }
 
   /**
@@ -493,12 +433,7 @@ final class FitMeasure implements Trials.Measure {
     if (share == 1 && problem.notes().sample() == null && problem.refit() != null) {
       budget.reserve(sizes.secondsOfRound());
     }
-    budget.overrun(0);
-    raceShare = sizes.within(budget.trainingSecondsLeft() / ROUNDS_PER_RACE);
-    budget.overrun(
-        budget.trainingSecondsLeft() < ROUNDS_PER_RACE * sizes.measured(raceShare)
-            ? maxOverrun
-            : 0);
+    raceShare = time.beginRace(sizes);
     log.describe(ranking());
     if (experiment.budget() != null && !ranking().open().isEmpty()) {
       trials.cutShort();
