@@ -1,5 +1,6 @@
 package dev.triptych.cli;
 
+import static dev.triptych.core.InvalidInputException.require;
 import static dev.triptych.core.plan.Choice.text;
 
 import dev.triptych.async.train.AsyncSettings.WeightsSink;
@@ -24,6 +25,8 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkContext;
@@ -86,41 +89,75 @@ final class Results implements ResultSink {
   /** Fits a model that has been tested on held-out rows on all rows, and saves that. */
   void saveRefitted(ExperimentRunner runner, RunsFile file) {
     Supplier<LoadedProblem> refit = problem.refit();
-    if (refit == null || file.runs().stream().anyMatch(RunsFile.Run::diverged)) {
-      return;
-    } else if (file.fits() != null
-        && (file.usesSample() || runner.budget().isStopped() || firstFailure != null)) {
-      tested.forEach((label, trained) -> save(label, problem, trained));
+    if (refit == null
+        || (!experiment.compares() && file.runs().stream().anyMatch(RunsFile.Run::diverged))) {
       return;
     }
-    try (LoadedProblem whole = refit.get()) {
+    try {
+      if (!experiment.compares()) {
+        refit(runner, refit, Supplier::get);
+      } else if (!file.usesSample()) {
+        require(
+            firstFailure == null
+                && file.fits() != null
+                && file.fits().finished().size() == file.fits().candidates().size(),
+            "a mode did not finish");
+        TimeBudget budget = runner.budget();
+        double seconds = Math.max(budget.secondsLeft(), TOLERATED_OVERRUN * budget.totalSeconds());
+        refit(
+            runner,
+            refit,
+            fits -> budget.within(seconds, runner.spark().sparkContext(), fits::get));
+      }
+    } catch (TimeBudget.Expired e) {
+      complain(
+          "warning: saving the tested models, because no time was left to fit the held-out rows too");
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      // Options such as --layers can contradict the categories or classes of the held-out rows.
+      if (!experiment.compares() && !(e instanceof InvalidInputException)) {
+        throw e;
+      }
+      complain(
+          "warning: saving the tested model, because all rows cannot be fitted: "
+              + Triptych.reason(e));
+    }
+    saveTested();
+  }
+
+  /** Takes a function that runs the fits, and may cancel them. */
+  private void refit(
+      ExperimentRunner runner,
+      Supplier<LoadedProblem> load,
+      Function<Supplier<RunsFile>, RunsFile> running) {
+    try (LoadedProblem whole = load.get()) {
       if (problem.log() == null && whole.problem().lambda() != problem.problem().lambda()) {
         complain(
             "warning: the held-out rows are unlike the others, so the saved model has the lambda "
                 + Choice.number(whole.problem().lambda()));
       }
-      RunsFile unused =
-          runner.run(
-              experiment.ofSavedModels(),
-              whole,
-              new ResultSink() {
-                @Override
-                public void keep(String label, int position, Trained trained) {
-                  save(label, whole, trained);
-                }
+      Map<String, Trained> fitted = new ConcurrentHashMap<>();
+      ResultSink sink =
+          new ResultSink() {
+            @Override
+            public void keep(String label, int position, Trained trained) {
+              fitted.put(label, trained);
+            }
 
-                @Override
-                public WeightsSink servedWeights(String label) {
-                  return saving(label, whole);
-                }
-              });
-    } catch (InvalidInputException e) {
-      // Options such as --layers can contradict the categories or classes of the held-out rows.
-      complain(
-          "warning: saving the tested model, because all rows cannot be fitted: "
-              + Triptych.reason(e));
-      tested.forEach((label, trained) -> save(label, problem, trained));
+            @Override
+            public WeightsSink servedWeights(String label) {
+              return saving(label, whole);
+            }
+          };
+      RunsFile unused = running.apply(() -> runner.run(experiment.ofSavedModels(), whole, sink));
+      tested.clear();
+      fitted.forEach((label, trained) -> save(label, whole, trained));
     }
+  }
+
+  /** Saves the models that no fit on all rows has replaced. */
+  private void saveTested() {
+    tested.forEach((label, trained) -> save(label, problem, trained));
+    tested.clear();
   }
 
   /** A failure is reported, not thrown. */
@@ -179,6 +216,9 @@ final class Results implements ResultSink {
 
   /** Saves the finished runs after a failure, and says where they are. */
   void saveUnfinished() {
+    if (experiment.compares()) {
+      saveTested();
+    }
     if (latest != null) {
       write(latest);
       if (!reportMissing) {

@@ -28,6 +28,7 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.functions;
+import org.jspecify.annotations.Nullable;
 
 /** Calls an estimator's {@code fit} on cached rows. Not thread-safe. */
 final class EstimatorFitter implements Fitter, AutoCloseable {
@@ -76,17 +77,28 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
     close();
     share = ofRows;
     partOfWarmUp = ofWarmUp;
+    sample = share < 1 ? drawn(rows).cache() : rows;
+    isCached = share == 1;
+  }
+
+  private Dataset<Row> drawn(Dataset<Row> all) {
     String unit = compared.given().sampledColumn();
     Column draw =
         unit == null
             ? draw(2)
             : functions
                 .pmod(
-                    functions.xxhash64(rows.col(unit), functions.lit(experiment.seed())),
+                    functions.xxhash64(
+                        all.col(unit).cast("long"), functions.lit(experiment.seed())),
                     functions.lit(1 << 30))
                 .divide(1 << 30);
-    sample = share < 1 ? rows.filter(draw.lt(share)).cache() : rows;
-    isCached = share == 1;
+    return all.filter(draw.lt(share));
+  }
+
+  /** A sample of users is tested on those users. */
+  private @Nullable Dataset<Row> test() {
+    Dataset<Row> test = compared.test();
+    return test == null || compared.given().sampledColumn() == null ? test : drawn(test);
   }
 
   /** The rows may themselves be a sample that was drawn with the seed. */
@@ -113,7 +125,7 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
     Mode mode = setup.variant().mode();
     boolean splits = isWarmUp && partOfWarmUp < 1;
     Dataset<Row> training = splits ? sample.filter(draw(1).lt(partOfWarmUp)) : sample;
-    Dataset<Row> heldOut = splits ? sample.filter(draw(1).geq(partOfWarmUp)) : compared.test();
+    Dataset<Row> heldOut = splits ? sample.filter(draw(1).geq(partOfWarmUp)) : test();
     String call = mode == Mode.MLLIB ? null : compared.call(mode, params(setup), experiment);
     Trainable<?> own =
         (Trainable<?>)

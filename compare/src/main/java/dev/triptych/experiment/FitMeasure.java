@@ -181,8 +181,13 @@ final class FitMeasure implements Trials.Measure {
         && share < 1
         && budget.trainingSecondsLeft() > 0
         && !log.hasFailed(entry.variant)) {
+      double first = share;
       restrict(SampleSizes.after(share));
-      return firstWarmUp(entry);
+      timed = firstWarmUp(entry);
+      if (log.hasFailed(entry.variant)) {
+        restrict(first); // The sample was not the cause.
+      }
+      return timed;
     }
     return record(entry, 0, timed, budget.totalSeconds());
   }

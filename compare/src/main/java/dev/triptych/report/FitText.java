@@ -283,6 +283,13 @@ record FitText(RunsFile file, WholeFits ranking) {
     return sample.seconds().entrySet().stream()
         .min(Map.Entry.comparingByValue())
         .filter(fastest -> Pairing.CLEAR_RATIO * fastest.getValue() <= own)
+        .filter(
+            fastest ->
+                ranking.finished().stream()
+                    .anyMatch(
+                        now ->
+                            now.label().equals(fastest.getKey())
+                                && WholeFits.ratio(now, ranking.advised()) > 1))
         .map(
             fastest ->
                 "The ranking changed with the sample's size: on %s of the %s, %s took %s, versus %s for %s."
