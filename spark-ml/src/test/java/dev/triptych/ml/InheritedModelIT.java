@@ -27,7 +27,7 @@ class InheritedModelIT {
         SparkSessions.local()
             .range(from, from + count, 1, 1)
             .selectExpr(
-                "2000 + hash(id, 1) / 2e8 AS year",
+                "2000 + hash(id, 1) / 2e5 AS year",
                 "hash(id, 2) / 2e9 AS a",
                 "hash(id, 3) / 2e9 AS b",
                 "hash(id, 4) / 2e9 AS noise")
@@ -63,15 +63,16 @@ class InheritedModelIT {
 
   @Test
   void aLinearRegressionKeepsItsSlopesAndFollowsAChange() {
-    String label = "0.1 * year + 2 * a + noise";
+    String label = "1e-4 * year + 2 * a + noise";
     var first = new LinearRegression().fit(numbers(0, 2000, label));
     var learner = new LinearRegression().setInitialModel(first).incremental(folder.toString());
     Dataset<Row> test = numbers(10_000, 1000, label);
 
+    learner.update(numbers(1999, 1, label), 0);
+    assertThat(learner.explain()).contains("the initial model");
     learner.update(numbers(2000, 3, label), 1);
     assertThat(error(learner.model(), test, "label"))
         .isLessThan(1.01 * error(first, test, "label"));
-    assertThat(learner.explain()).contains("the initial model");
 
     learner.update(numbers(20_000, 90_000, label + " + 3 * b"), 2);
     assertThat(learner.model().coefficients().apply(2)).isBetween(2.5, 3.0);

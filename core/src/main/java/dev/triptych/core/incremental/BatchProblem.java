@@ -65,7 +65,7 @@ public final class BatchProblem {
   private final double[] ridge;
   private final long numRows;
   private final long numWeights;
-  // By position, the inherited rows of features that no batch has had yet.
+  // By position, the inherited weights of features whose scale no batch has shown yet.
   private final Map<Integer, double[]> absent = new HashMap<>();
   private int numNewFeatures;
   private @Nullable Drift drift;
@@ -207,9 +207,9 @@ public final class BatchProblem {
         continue;
       }
       double count = k == keys.length ? numRows : rows[k * rowLength + COUNT] / meanWeight;
-      if (count == 0) {
+      if (k < keys.length && rows[k * rowLength + SQUARES] == 0) {
         absent.computeIfAbsent(
-            k, key -> Arrays.copyOfRange(rows, key * rowLength, (key + 1) * rowLength));
+            k, key -> Arrays.copyOfRange(rows, key * rowLength + HEAD, (key + 1) * rowLength));
       }
       // The batch that first has a feature overstates its frequency.
       double frequency =
@@ -517,7 +517,7 @@ public final class BatchProblem {
   }
 
   private FeatureRows changedRows() {
-    absent.forEach((k, row) -> System.arraycopy(row, 0, rows, k * rowLength, rowLength));
+    absent.forEach((k, row) -> System.arraycopy(row, 0, rows, k * rowLength + HEAD, row.length));
     Arrays.stream(rows).forEach(BatchProblem::requireFinite);
     FeatureRows changed = new FeatureRows();
     for (int k = 0; k <= keys.length; k++) {

@@ -53,6 +53,12 @@ record NewUsers(RatingLoss loss, int rank, Factors.Side items) {
     require(
         hasBiases || estimator != null,
         "history: a loaded model does not know its implicitPrefs, alpha and regParam; pass the estimator that fitted it");
+    require(
+        hasBiases
+            || estimator == null
+            || estimator.getImplicitPrefs()
+            || estimator.isSet(estimator.regParam()),
+        "history: a model of ratings without biases does not know its penalty; pass an estimator with the regParam that its plan shows");
     int rank = hasBiases ? size - 2 : size;
     RatingLoss loss =
         hasBiases

@@ -83,8 +83,8 @@ public final class Recommender {
   }
 
   /**
-   * Returns a model of the users in some rows, whose factors are solved from those rows with the
-   * items fixed. Users without a known item are left out.
+   * Returns a model in which the users of some rows are solved from those rows alone, with the
+   * items fixed. Those without a known item are left out.
    *
    * @param history with the model's user and item columns, and the estimator's rating column
    * @param estimator that fitted the model; null for its parent, which a loaded model lacks
@@ -117,9 +117,15 @@ public final class Recommender {
                 id(history, "history", model.getItemCol()).as("item"),
                 checked.as("rating"))
             .filter("user IS NOT NULL AND item IS NOT NULL");
-    return model.copyValues(
+    Dataset<Row> solved =
         SessionSettings.during(
-            history.sparkSession(), () -> NewUsers.of(model, params).model(model.uid(), ratings)),
+                history.sparkSession(),
+                () -> NewUsers.of(model, params).model(model.uid(), ratings))
+            .userFactors();
+    Dataset<Row> others =
+        model.userFactors().join(ratings.select(functions.col("user").as("id")), "id", "left_anti");
+    return model.copyValues(
+        new ALSModel(model.uid(), model.rank(), solved.union(others), model.itemFactors()),
         ParamMap.empty());
   }
 

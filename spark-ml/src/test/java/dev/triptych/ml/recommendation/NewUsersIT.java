@@ -74,9 +74,11 @@ class NewUsersIT {
     Dataset<Row> inStock = SparkSessions.local().range(20).toDF("item");
 
     ALSModel solved = Recommender.ofHistory(model, history, null);
-    List<Row> lists = Recommender.recommend(solved, 4, history, null, inStock).collectAsList();
+    List<Row> lists =
+        Recommender.recommend(solved, 4, history, history.filter("user = 500"), inStock)
+            .collectAsList();
 
-    assertThat(lists).extracting(row -> row.getInt(0)).containsOnly(500);
+    assertThat(factors(solved)).hasSize(81).containsKeys(0, 500);
     assertThat(lists)
         .extracting(row -> row.getInt(1))
         .hasSize(4)
