@@ -14,7 +14,7 @@ function stagesOption(entries) {
     legend: fitLegend(t, stages),
     tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { type: "shadow" }, valueFormatter: seconds },
     xAxis: acrossAxis(t, { type: "value", name: "time from the call (s)" }),
-    yAxis: { ...style, type: "category", inverse: true, data: entries.map((entry) => entry.label + (entry.isCold ? " (warm-up)" : "")), splitLine: { show: false }, axisLabel: { ...style.axisLabel, color: t.ink, interval: 0, width: 90, overflow: "break" } },
+    yAxis: { ...style, type: "category", inverse: true, data: entries.map((entry) => entry.label + (entry.isCold ? " (warm-up)" : "")), splitLine: { show: false }, axisLabel: { ...style.axisLabel, color: t.ink, interval: 0, width: 90, lineHeight: 14, overflow: "break" } },
     series: stages.map((stage) => ({ name: stage, type: "bar", stack: "fit", barMaxWidth: 34, itemStyle: { color: FIT_STAGES[stage] }, data: entries.map((entry) => entry.stages[stage] ?? 0) })),
   };
 }
