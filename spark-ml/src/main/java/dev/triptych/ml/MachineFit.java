@@ -174,7 +174,9 @@ public record MachineFit<
       int[] columns = rows.columns();
       double[] start =
           weights(machine, columns == null ? IntStream.range(0, linear.size()).toArray() : columns);
-      drawNewFactors(start, machine, statistics, params.getSeed());
+      if (params.getMaxIter() > 0) {
+        drawNewFactors(start, machine, statistics, params.getSeed());
+      }
       return start;
     }
 

@@ -99,6 +99,8 @@ class NonlinearModelsIT {
             .setFitIntercept(false)
             .setRegParam(2)
             .setSolver("gd")
+            .setSyncAlgorithm("lbfgs")
+            .setValidationFraction(0)
             .setTol(1e-12)
             .fit(DATA)
             .linear()

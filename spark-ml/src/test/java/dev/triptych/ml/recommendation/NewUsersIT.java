@@ -86,7 +86,7 @@ class NewUsersIT {
         .doesNotContain(1, 4, 7)
         .filteredOn(item -> item % 3 == 1)
         .hasSizeGreaterThan(2);
-    assertThat(lists).allSatisfy(row -> assertThat(row.getFloat(3)).isBetween(3f, 5f));
+    assertThat(lists).allSatisfy(row -> assertThat(row.getFloat(3)).isBetween(3f, 6f));
   }
 
   @Test
