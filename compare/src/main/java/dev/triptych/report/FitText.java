@@ -211,7 +211,6 @@ record FitText(RunsFile file, WholeFits ranking) {
   /** Returns what limits the recommendation. */
   List<String> notes() {
     List<String> notes = new ArrayList<>();
-    Candidate advised = ranking.advised();
     if (file.usesSample()) {
       notes.add(sample());
     }

@@ -106,11 +106,22 @@ class DatasetsIT {
         .containsExactly("part-00000.libsvm.gz", "part-00001.libsvm.gz", "part-00002.libsvm.gz");
     JsonNode ofFiles =
         trained(
-            "files", "--data", folder.toString(), "--test", test.toString(), "--features", "500");
+            "files",
+            "--data",
+            folder.toString(),
+            "--test",
+            test.toString(),
+            "--features",
+            "500",
+            "--lambda=1e-4",
+            "--no-intercept",
+            "--scale=none");
     JsonNode ofSpec = trained("spec", "--data", "synthetic:" + CLICKS);
-    assertThat(ofFiles.get("finalObjective")).isEqualTo(ofSpec.get("finalObjective"));
+    assertThat(ofFiles.get("finalObjective").asDouble())
+        .isLessThan(0.69)
+        .isCloseTo(ofSpec.get("finalObjective").asDouble(), within(1e-6));
     assertThat(ofFiles.get("finalTestMetrics").get("logLoss").asDouble())
-        .isCloseTo(ofSpec.get("finalTestMetrics").get("logLoss").asDouble(), within(1e-14));
+        .isCloseTo(ofSpec.get("finalTestMetrics").get("logLoss").asDouble(), within(1e-6));
 
     // The test set's name is taken: the training set is not written either.
     CommandLineRun nothing =

@@ -193,8 +193,8 @@ class RawFeaturesIT {
 
   /** Each class has a word, and a row's other words and its year are noise. */
   @Test
-@Tag("extended")
-void aYearDoesNotStallAModelThatWouldStayOnTheServers() throws IOException {
+  @Tag("extended")
+  void aYearDoesNotStallAModelThatWouldStayOnTheServers() throws IOException {
     int numClasses = 64;
     int numWords = 64;
     int year = Experiment.MAX_COLLECTED / numClasses + numClasses + 1;

@@ -108,8 +108,8 @@ record NewUsers(RatingLoss loss, int rank, Factors.Side items) {
   }
 
   /**
-   * Returns a model of the users who have rated a known item, given rows of {@code user}, {@code
-   * item} and {@code rating}.
+   * Returns a model of the users who have rated a known item, given rows of a user, an item and a
+   * rating.
    */
   ALSModel model(String uid, Dataset<Row> ratings) {
     Dataset<Row> byUser =
