@@ -167,17 +167,15 @@ record FitText(RunsFile file, WholeFits ranking) {
     Timing own = areWarm ? typical(advised) : advised.timings().get(0);
     Timing other = areWarm ? typical(mllib) : mllib.timings().get(0);
     double ratio = other.seconds() / own.seconds();
+    String times = Words.seconds(other.seconds()) + ", versus " + Words.seconds(own.seconds());
     String time =
-        "%s %s %s, versus %s for %s%s"
-            .formatted(
-                areWarm ? "MLlib" : "MLlib's warm-up",
-                other.finished() ? "took" : "was stopped after",
-                Words.seconds(other.seconds()),
-                Words.seconds(own.seconds()),
-                areWarm ? advised.label() : "that of " + advised.label(),
-                areWarm && ratio >= Pairing.CLEAR_RATIO
-                    ? " (%s times as long)".formatted(Words.significant(ratio, 2))
-                    : "");
+        !areWarm
+            ? "MLlib's warm-up %s %s for that of %s"
+                .formatted(other.finished() ? "took" : "was stopped after", times, advised.label())
+            : ratio < Pairing.CLEAR_RATIO
+                ? "MLlib took %s for %s".formatted(times, advised.label())
+                : "MLlib took %s times as long as %s (%s)"
+                    .formatted(Words.significant(ratio, 2), advised.label(), times);
     FitQuality ours = advised.quality();
     FitQuality theirs = mllib.quality();
     if (ours == null || theirs == null) {
