@@ -202,6 +202,7 @@ public final class ModeTraining {
    * limit, and no warm start.
    */
   public Settings settings() {
+    Integer iterations = Math.min(params.maxLbfgsIterations(), Integer.MAX_VALUE - 1);
     Settings given =
         checkpoints
             .applyTo(KeyParams.settings(params))
@@ -211,7 +212,8 @@ public final class ModeTraining {
                 params.iteratesInEpochs() ? (Double) (double) params.getMaxIter() : null)
             .withDefault(Keys.TOLERANCE, params.getTol())
             .with(Keys.TOLERANCE, isSet("tol") ? (Double) params.getTol() : null)
-            .with(Keys.MAX_ITERATIONS, Math.min(params.maxLbfgsIterations(), Integer.MAX_VALUE - 1))
+            .withDefault(Keys.MAX_ITERATIONS, iterations)
+            .with(Keys.MAX_ITERATIONS, isSet("maxIter") ? iterations : null)
             .withDefault(Keys.LOCAL_PASSES, 0)
             .with(Keys.OUTPUT, table == null ? null : Request.Output.TABLE)
             .withDefault(Keys.STEP_RULES, new Request.StepRules(false, true));

@@ -51,6 +51,13 @@ record LbfgsStage(Model model, int maxIterations, boolean isApproximate) {
     return isApproximate && part < MIN_ITERATIONS ? 0 : (int) part;
   }
 
+  /**
+   * Returns its part of the {@linkplain StopRule#extraIterations extra iterations} that are left.
+   */
+  int extraIterations(int left, int numStages) {
+    return isApproximate || numStages == 1 ? left / numStages : 0;
+  }
+
   StopRule rule(StopRule ofRun, int iterations, boolean isRestart) {
     double share = isApproximate ? GRADIENT_SHARE : ofRun.gradientShare();
     return new StopRule(iterations, ofRun.tolerance(), ofRun.extrapolates(), isRestart, share);

@@ -89,6 +89,7 @@ final class QuasiNewton implements Algorithm {
     long updates = updatesBefore;
     long localPasses = plan.localStart() == null ? 0 : plan.localStart().numPasses();
     long last = Math.max(updates, localPasses + plan.settings().stop().maxIterations());
+    int extra = plan.settings().stop().extraIterations();
     double value = Double.NaN;
     List<LbfgsStage> stages = LbfgsStage.of(plan, updatesBefore);
     StopReason reason = null;
@@ -100,11 +101,17 @@ final class QuasiNewton implements Algorithm {
       }
       workers.use(stage.model());
       Coordinates coordinates = preconditioner(stage.model(), weights);
-      StopRule rule = stage.rule(plan.settings().stop(), iterations, isRestart);
+      StopRule rule =
+          stage
+              .rule(plan.settings().stop(), iterations, isRestart)
+              .withExtra(stage.extraIterations(extra, stages.size() - k));
       Minimum minimum = minimize(stage.model(), coordinates, weights, rule, updates, observer);
       weights = coordinates.weights(minimum.weights());
       value = minimum.value();
       updates += minimum.iterations();
+      int beyond = Math.max(0, minimum.iterations() - iterations);
+      last += beyond;
+      extra -= beyond;
       if (minimum.ending() == Minimum.Ending.NOT_FINITE) {
         reason = StopReason.DIVERGED;
       } else if (!stage.continuesAfter(minimum) || updates >= last || k == stages.size() - 1) {

@@ -22,20 +22,36 @@ import org.jspecify.annotations.Nullable;
  *     first steps are then short, so values count as converged only after 20 of them
  * @param gradientShare the run also ends when ‖∂F‖ is this share of both its first value and √F,
  *     which suits a warm start with a preconditioner; 0 for never
+ * @param extraIterations follow {@code maxIterations} while the last 20 lower F by {@link
+ *     #MIN_EXTRA_GAIN}
  */
 public record StopRule(
     int maxIterations,
     double tolerance,
     boolean extrapolates,
     boolean isRestart,
-    double gradientShare)
+    double gradientShare,
+    int extraIterations)
     implements Serializable {
+
+  /** The relative decrease of F that justifies extra iterations. */
+  static final double MIN_EXTRA_GAIN = 1e-3;
 
   private static final int REMEMBERED = 20;
   private static final double SMALLEST_GRADIENT = 1e-8;
   private static final double MAX_ORDINARY_UNIT = 10;
 
   private static final int SHORT_WINDOW = 5;
+
+  /** The rule without extra iterations. */
+  public StopRule(
+      int maxIterations,
+      double tolerance,
+      boolean extrapolates,
+      boolean isRestart,
+      double gradientShare) {
+    this(maxIterations, tolerance, extrapolates, isRestart, gradientShare, 0);
+  }
 
   /** The rule for a minimizer that starts afresh. */
   public StopRule(int maxIterations, double tolerance, boolean extrapolates) {
@@ -50,6 +66,12 @@ public record StopRule(
   public StopRule {
     check(maxIterations >= 0, "maxIterations must not be negative");
     check(tolerance >= 0, "tolerance must not be negative, got %s", tolerance);
+  }
+
+  /** Returns the same rule with so many extra iterations. */
+  public StopRule withExtra(int iterations) {
+    return new StopRule(
+        maxIterations, tolerance, extrapolates, isRestart, gradientShare, iterations);
   }
 
   /**
@@ -89,7 +111,10 @@ public record StopRule(
       }
       values[count % values.length] = value;
       count++;
-      if (iterations >= rule.maxIterations) {
+      boolean isFalling =
+          largest - value > MIN_EXTRA_GAIN * Math.abs(value)
+              || (rule.isRestart && count <= REMEMBERED);
+      if (iterations - rule.maxIterations >= (isFalling ? rule.extraIterations : 0)) {
         return Minimum.Ending.MAX_ITERATIONS;
       }
       if (steady && (!rule.isRestart || count > REMEMBERED)) {

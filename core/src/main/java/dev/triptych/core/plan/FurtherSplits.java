@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  * trains for as long as the first one found best.
  */
 public final class FurtherSplits {
-  private static final int MAX_SPLITS = 4;
+  static final int MAX_SPLITS = 4;
 
   /** The mean validation losses of both models on so many rows. */
   public record Losses(double ofFlexible, double ofLinear, double numRows) {
@@ -53,6 +53,15 @@ public final class FurtherSplits {
             .sorted(Comparator.comparingDouble(trained::label))
             .mapToInt(Integer::intValue)
             .toArray();
+  }
+
+  /** Returns true if a plan may hold out too few distinct rows. */
+  static boolean mayFollow(Plan plan) {
+    long numHeldOut = plan.safeguards().heldOut().value();
+    return plan.finish().triesLinear()
+        && numHeldOut > 0
+        && (numNeeded((double) numHeldOut) > 0
+            || plan.safeguards().split() == Safeguards.Split.GROUPED);
   }
 
   /** Returns how many splits must follow one with so many validation rows. */

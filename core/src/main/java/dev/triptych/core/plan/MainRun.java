@@ -53,7 +53,8 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
 
   static MainRun of(Request request, Workload work, Choice<Double> epochs, boolean averages) {
     Request.Limits limits = request.limits();
-    StopRule given = limits.lbfgs();
+    StopRule given = limits.lbfgs().withExtra(extraIterations(limits, work));
+
     boolean stopsEarly = stopsEarly(limits, work.objective(), work.data());
     // Only averaged weights give a trace that is smooth enough for the plateau rule.
     boolean mayPlateau =
@@ -67,6 +68,14 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
     Objective objective = work.objective();
     StopRule early = extrapolating(given, objective, gradientShare(limits, objective, work.data()));
     return new MainRun(epochs, mayPlateau ? plateau : 0, stopsEarly ? early : given);
+  }
+
+  /** A penalty gives a convex objective a minimum, so a default limit must not end far above it. */
+  private static int extraIterations(Request.Limits limits, Workload work) {
+    boolean hasMinimum = work.isConvex() && !work.objective().regularizer().isNone();
+    return hasMinimum && !limits.areIterationsSet()
+        ? Math.max(0, MAX_LBFGS_PASSES - limits.lbfgs().maxIterations())
+        : 0;
   }
 
   /**
@@ -93,7 +102,8 @@ public record MainRun(Choice<Double> epochs, double plateauTolerance, StopRule l
   private static StopRule extrapolating(StopRule rule, Objective objective, double gradientShare) {
     boolean isStronglyConvex = objective.lambda() > 0 || objective.prior() != null;
     return new StopRule(
-        rule.maxIterations(), rule.tolerance(), isStronglyConvex, false, gradientShare);
+            rule.maxIterations(), rule.tolerance(), isStronglyConvex, false, gradientShare)
+        .withExtra(rule.extraIterations());
   }
 
   /**

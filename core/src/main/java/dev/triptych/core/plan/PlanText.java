@@ -91,6 +91,12 @@ final class PlanText {
         rows + (layout.shufflesInMemory() ? " in memory" : "") + storage,
         layout.inPlace());
     add("Features", plan.transform().describe(), plan.preparation().transform());
+    if (isConvertedOnDriver()) {
+      add(
+          "Weights",
+          "end on the driver",
+          "it converts them from the standardized features, without which mini-batches can stall");
+    }
     int numLimited = plan.safeguards().numLimited();
     if (numLimited > 0) {
       add(
@@ -99,6 +105,13 @@ final class PlanText {
           "a few values would decide the scale");
     }
     lines.addAll(ModelFamily.of(plan.transform().original().model()).penaltyLines(plan.request()));
+  }
+
+  /** Returns true for a model so wide that it might otherwise stay away from the driver. */
+  private boolean isConvertedOnDriver() {
+    return plan.transform().objective().model().numParameters() > CostModel.MAX_COLLECTED_WEIGHTS
+        && method.family().drawsMiniBatches()
+        && plan.transform().standardizesColumns();
   }
 
   private void addSteps() {
@@ -200,6 +213,13 @@ final class PlanText {
               ? ", or a linear model or a constant if that is about as good"
               : isConvex() ? "" : ", or a constant if that is better";
       add("Result", "the weights with the lowest validation loss" + constant, "");
+      if (FurtherSplits.mayFollow(plan)) {
+        add(
+            "Further splits",
+            text("up to %d, if the linear model loses", FurtherSplits.MAX_SPLITS),
+            text(
+                "under %d distinct validation rows cannot decide", Safeguards.MIN_VALIDATION_ROWS));
+      }
     } else if (!refines && plan.lbfgs() == null && !plan.request().hasExactTrace()) {
       String pruning = finish.prunes() ? "prunes small weights, then " : "";
       if (plan.hasConvexReplicas() && !finish.checksByLbfgs()) {
@@ -222,11 +242,12 @@ final class PlanText {
   private String lbfgsLimit(double maxPasses) {
     StopRule stop = plan.main().lbfgs();
     return text(
-        "to tolerance %s%s, at most %s",
+        "to tolerance %s%s, at most %s%s",
         number(stop.tolerance()),
         stop.extrapolates() ? " over 5 iterations" : "",
         stop.maxIterations() < maxPasses
             ? stop.maxIterations() + " iterations"
-            : number(maxPasses) + " passes");
+            : number(maxPasses) + " passes",
+        stop.extraIterations() > 0 ? " unless it still improves" : "");
   }
 }

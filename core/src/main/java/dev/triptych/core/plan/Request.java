@@ -109,6 +109,7 @@ public record Request(
       @Nullable Choice<Double> epochs,
       double defaultEpochs,
       StopRule lbfgs,
+      boolean areIterationsSet,
       boolean isToleranceSet,
       @Nullable Double target) {
 
@@ -127,7 +128,13 @@ public record Request(
   /** Returns the request without its steps and epochs. */
   Request withoutSteps() {
     Limits rest =
-        new Limits(null, limits.defaultEpochs, limits.lbfgs, limits.isToleranceSet, limits.target);
+        new Limits(
+            null,
+            limits.defaultEpochs,
+            limits.lbfgs,
+            limits.areIterationsSet,
+            limits.isToleranceSet,
+            limits.target);
     return new Request(
         method,
         rows,

@@ -52,4 +52,15 @@ class StopRuleTest {
   void aTinyFirstStepAfterAWarmStartIsNotConvergence() {
     assertThat(iterations(true, k -> 1 - 3e-7 * k * k)).isEqualTo(100);
   }
+
+  @ParameterizedTest
+  @CsvSource({"0.8, 900, 100", "0.97, 900, 221", "0.97, 0, 100", "0.999, 900, 1000"})
+  void extraIterationsLastWhileTheObjectiveFalls(double rate, int extra, int last) {
+    StopRule.History history = new StopRule.History(new StopRule(100, 0).withExtra(extra));
+    int k = 0;
+    while (history.ending(k, 1 + Math.pow(rate, k), 1) == null) {
+      k++;
+    }
+    assertThat(k).isEqualTo(last);
+  }
 }

@@ -40,6 +40,7 @@ enum FrontEnd {
             new StopRule(
                 isEstimator ? Math.min(given.maxIter, Integer.MAX_VALUE - 1) : Integer.MAX_VALUE,
                 given.tolerance == null ? 1e-6 : given.tolerance),
+            given.maxIter != 100,
             given.tolerance != null || compares(),
             given.target),
         given.localPasses == null && isEstimator ? (Integer) 0 : given.localPasses,

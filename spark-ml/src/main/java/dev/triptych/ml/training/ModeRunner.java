@@ -127,6 +127,7 @@ public abstract sealed class ModeRunner permits SyncRunner, AsyncRunner, GossipR
             settings.choice(Keys.EPOCHS),
             settings.without(Keys.EPOCHS).get(Keys.EPOCHS),
             new StopRule(settings.get(Keys.MAX_ITERATIONS), settings.get(Keys.TOLERANCE)),
+            settings.isSet(Keys.MAX_ITERATIONS),
             settings.isSet(Keys.TOLERANCE),
             settings.get(Keys.TARGET).objective()),
         settings.find(Keys.LOCAL_PASSES),

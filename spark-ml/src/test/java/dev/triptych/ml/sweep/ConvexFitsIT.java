@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Default fits of convex models reach their minimum on hard data. */
 @Tag("slow")
@@ -32,17 +31,18 @@ class ConvexFitsIT {
   private static final int NUM_CODES = 4200;
 
   @ParameterizedTest
-  @ValueSource(strings = {"sync", "gossip"})
-  void aSupportVectorMachineFindsTheMarginOfSeparableClasses(String mode) {
+  @CsvSource({"sync, 60, 1200, 1e-5", "gossip, 60, 1200, 1e-5", "sync, 520, 2000, 1e-3"})
+  void aSupportVectorMachineFindsTheMarginOfSeparableClasses(
+      String mode, int numFeatures, int numRows, double penalty) {
     Random random = new Random(1);
-    Vector normal = gaussian(random, 60);
+    Vector normal = gaussian(random, numFeatures);
     List<Example> rows =
-        Stream.generate(() -> gaussian(random, 60))
-            .limit(1200)
+        Stream.generate(() -> gaussian(random, numFeatures))
+            .limit(numRows)
             .map(x -> new Example(x, x.dot(normal) > 0 ? 1 : 0))
             .toList();
 
-    assertThat(new ConvexTrial(ConvexSubject.SVC, rows, 1e-5).gap(mode)).isLessThan(0.01);
+    assertThat(new ConvexTrial(ConvexSubject.SVC, rows, penalty).gap(mode)).isLessThan(0.01);
   }
 
   private static Vector gaussian(Random random, int size) {
