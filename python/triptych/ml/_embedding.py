@@ -20,6 +20,7 @@ from pyspark.ml.wrapper import JavaEstimator, JavaModel
 
 from triptych import _jar
 from triptych._classic import require_classic
+from triptych.ml._incremental import Incremental
 from triptych.ml._java_names import JavaNamed
 from triptych.ml._mode import ModeParams
 
@@ -121,7 +122,7 @@ class _Unnamed(JavaEstimator[Any], JavaMLWritable, JavaMLReadable[Any]):
         return self
 
 
-class EmbeddingEstimator(ModeParams, _Unnamed, EmbeddingColumns, HasMaxIter, HasRegParam, HasWeightCol):
+class EmbeddingEstimator(ModeParams, Incremental, _Unnamed, EmbeddingColumns, HasMaxIter, HasRegParam, HasWeightCol):
     """Fits a factorization machine on ID columns, in mode async by default."""
 
     _MODEL: type[EmbeddingModel]

@@ -39,6 +39,13 @@ class IncrementalLearner:
         self._java.setKeptRows(rows.__index__())
         return self
 
+    def setExpireAfter(self, batches: int) -> IncrementalLearner:
+        """Lets a learner on IDs drop those that so many batches in a row have lacked; 0 keeps them."""
+        if not hasattr(batches, "__index__"):
+            raise TypeError(f"expireAfter: expected a whole number, got {batches!r}")
+        self._java.setExpireAfter(batches.__index__())
+        return self
+
     def update(self, batch: DataFrame, batch_id: int) -> None:
         """Scores a batch, learns from it and saves the result, unless it is empty or its ID has been learned.
 
@@ -58,7 +65,7 @@ class IncrementalLearner:
         self._java.rollback(batch_id.__index__())
 
     def model(self) -> Any:
-        """Returns the latest complete model in the folder, as PySpark's own class."""
+        """Returns the latest complete model in the folder, of the class that ``fit`` returns."""
         return JavaParams._from_java(self._java.model())
 
     def history(self) -> DataFrame:
@@ -74,11 +81,17 @@ class Incremental(JavaParams):
     """An estimator that can learn from one batch after another."""
 
     def incremental(
-        self, folder: str | os.PathLike[str], halfLife: float | None = None, keptRows: int | None = None
+        self,
+        folder: str | os.PathLike[str],
+        halfLife: float | None = None,
+        keptRows: int | None = None,
+        expireAfter: int | None = None,
     ) -> IncrementalLearner:
         """Returns a learner with the current params, which continues the model in the folder if there is one."""
         _classic_session()
         learner = IncrementalLearner(self._to_java().incremental(os.fspath(folder)))
         if keptRows is not None:
             learner.setKeptRows(keptRows)
+        if expireAfter is not None:
+            learner.setExpireAfter(expireAfter)
         return learner if halfLife is None else learner.setHalfLife(halfLife)

@@ -43,7 +43,8 @@ public final class LearnerFolders {
                 List.of(new Decision("Servers", "ps://ann:hunter2@servers", "as requested")),
                 List.of(history),
                 null,
-                List.of()),
+                List.of(),
+                null),
             new FeatureRows(),
             KeptRows.NONE);
     return folder.toString();

@@ -8,12 +8,14 @@ import dev.triptych.core.data.IndexPermutation;
 import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.ml.history.Version;
 import dev.triptych.ml.history.Version.LearnedBatch;
+import dev.triptych.spark.files.UrlPasswords;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.apache.spark.SparkThrowable;
+import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.AnalysisException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,12 +40,17 @@ final class BadBatch {
     }
     return String.format(
         Locale.ROOT,
-        "%d %016x %.7g %.7g %016x",
+        "%d %016x %.7g %.7g %s",
         seen.numRows(),
         occurrences,
         seen.labels().meanSquaredNorm(),
         seen.features().meanSquaredNorm(),
-        batch.blocks().map(BadBatch::hash).fold(0L, Long::sum));
+        checksum(batch.blocks()));
+  }
+
+  /** Returns the sum of the rows' hashes; a Spark job. */
+  static String checksum(JavaRDD<ExampleBlock> rows) {
+    return String.format(Locale.ROOT, "%016x", rows.map(BadBatch::hash).fold(0L, Long::sum));
   }
 
   /** Rounds to float32, because the last bits of an aggregate differ from run to run. */
@@ -127,7 +134,8 @@ final class BadBatch {
         String reason =
             InvalidInputException.firstLine(cause)
                 .replaceAll("^\\[\\S+] |^requirement failed: | SQLSTATE.*", "");
-        throw new InvalidInputException("batch " + id + " was not learned: " + reason);
+        throw new InvalidInputException(
+            "batch " + id + " was not learned: " + UrlPasswords.hidden(reason));
       }
     }
     return ExceptionUtils.rethrow(failure);

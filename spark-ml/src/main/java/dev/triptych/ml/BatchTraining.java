@@ -51,12 +51,9 @@ record BatchTraining(
       long position,
       FeatureRows known,
       KeptRows kept) {
-    long[] own = batch.keys(new long[0]);
+    batch.keys(new long[0]); // The statistics then cover the features that occur.
     DatasetStatistics seen = batch.statistics();
-    Totals totals =
-        latest != null
-            ? latest.totals()
-            : Totals.first(kind, seen.numFeatures(), own, seen.features());
+    Totals totals = latest != null ? latest.totals() : batch.firstTotals(kind);
     InitialState initial = learnable.initial();
     if (latest != null || initial == null) {
       return train(batch, kind, totals, position, known, kept);

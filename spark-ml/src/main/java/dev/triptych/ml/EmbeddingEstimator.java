@@ -1,11 +1,19 @@
 package dev.triptych.ml;
 
 import static dev.triptych.core.InvalidInputException.require;
+import static org.apache.spark.sql.functions.col;
 import static org.apache.spark.sql.functions.lit;
 
 import dev.triptych.core.InvalidInputException;
+import dev.triptych.core.loss.LogisticLoss;
+import dev.triptych.core.loss.Loss;
+import dev.triptych.core.loss.SquaredLoss;
+import dev.triptych.core.model.WeightDecay;
+import dev.triptych.ml.Incremental.Learnable;
 import dev.triptych.spark.ids.Embeddings;
+import dev.triptych.spark.ids.IdChunk;
 import dev.triptych.spark.ids.IdColumns;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.spark.ml.Estimator;
 import org.apache.spark.ml.param.DoubleParam;
@@ -16,6 +24,7 @@ import org.apache.spark.ml.param.ParamValidators;
 import org.apache.spark.ml.util.DefaultParamsWriter;
 import org.apache.spark.ml.util.MLWritable;
 import org.apache.spark.ml.util.MLWriter;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.types.DataType;
@@ -32,7 +41,7 @@ import org.apache.spark.sql.types.StructType;
  * @param <M> its model
  */
 public abstract class EmbeddingEstimator<E, M extends EmbeddingModel<M>> extends Estimator<M>
-    implements ModeParams<E>, EmbeddingColumns<E>, Trainable<M>, MLWritable {
+    implements ModeParams<E>, EmbeddingColumns<E>, Trainable<M>, Incremental<M>, MLWritable {
   private static final long serialVersionUID = 1L;
 
   private final String uid;
@@ -137,6 +146,33 @@ public abstract class EmbeddingEstimator<E, M extends EmbeddingModel<M>> extends
     return this instanceof EmbeddingColumns.OfClasses;
   }
 
+  Loss loss() {
+    return isClassifier() ? new LogisticLoss() : new SquaredLoss();
+  }
+
+  /** Translates {@code regParam}. The product of two factors has the unit of a numeric label. */
+  WeightDecay weightDecay(double labelUnit) {
+    return new WeightDecay((isClassifier() ? 1 : labelUnit) * getRegParam(), getRegParam());
+  }
+
+  /** Returns the columns that the {@link #reader} takes. */
+  Dataset<Row> selected(Dataset<?> from) {
+    List<Column> all = new ArrayList<>(new EmbeddingSchema(this).inputs(from).selection());
+    all.add(col(getLabelCol()).cast("double"));
+    all.add(getWeightCol().isEmpty() ? lit(1.0) : col(getWeightCol()).cast("double"));
+    return from.select(all.toArray(Column[]::new));
+  }
+
+  IdChunk.Reader reader(Dataset<?> from) {
+    return new IdChunk.Reader(
+        new EmbeddingSchema(this).inputs(from), getLabelCol(), isClassifier());
+  }
+
+  @Override
+  public Learnable learnable() {
+    return IdBatch.learnable(this);
+  }
+
   @Override
   public StructType transformSchema(StructType schema) {
     Dataset<Row> rows = EmbeddingSchema.withoutRows(schema);
@@ -172,7 +208,7 @@ public abstract class EmbeddingEstimator<E, M extends EmbeddingModel<M>> extends
     return new Fitting<>(dataset, fit, () -> fit.solver().map(this::model));
   }
 
-  private M model(Embeddings weights) {
+  M model(Embeddings weights) {
     M model = copyValues(newModel(), ParamMap.empty()).setParent(this);
     ((EmbeddingModel<M>) model).setWeights(weights);
     return model;

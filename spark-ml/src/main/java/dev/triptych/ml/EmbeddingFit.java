@@ -1,15 +1,11 @@
 package dev.triptych.ml;
 
 import static dev.triptych.core.InvalidInputException.require;
-import static org.apache.spark.sql.functions.col;
-import static org.apache.spark.sql.functions.lit;
 
 import dev.triptych.async.train.ServedWeights;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
 import dev.triptych.core.family.fm.FactorizationMachine;
-import dev.triptych.core.loss.LogisticLoss;
-import dev.triptych.core.loss.SquaredLoss;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.WeightDecay;
 import dev.triptych.core.plan.Plan;
@@ -19,48 +15,36 @@ import dev.triptych.ml.training.TrainingProblem;
 import dev.triptych.spark.checkpoint.RowSketch;
 import dev.triptych.spark.data.IdRows;
 import dev.triptych.spark.ids.Embeddings;
-import dev.triptych.spark.ids.IdChunk;
-import dev.triptych.spark.ids.IdColumns;
 import dev.triptych.spark.ids.TrainedEmbeddings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
-import org.apache.spark.sql.Row;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the params and rows of an {@link EmbeddingEstimator} into a problem, and owns the rows. */
 final class EmbeddingFit implements AutoCloseable {
   /** Uniform factors with a standard deviation of 0.01. */
-  private static final double INITIAL_SCALE = 0.01 * Math.sqrt(3);
+  static final double INITIAL_SCALE = 0.01 * Math.sqrt(3);
 
   private final EmbeddingEstimator<?, ?> params;
   private final Dataset<?> dataset;
-  private final IdColumns columns;
+
   private @Nullable IdRows rows;
 
   EmbeddingFit(EmbeddingEstimator<?, ?> params, Dataset<?> dataset) {
     this.params = params;
     this.dataset = dataset;
-    this.columns = new EmbeddingSchema(params).inputs(dataset);
-  }
-
-  private Dataset<Row> selected(Dataset<?> from) {
-    List<Column> all = new ArrayList<>(columns.selection());
-    all.add(col(params.getLabelCol()).cast("double"));
-    all.add(params.getWeightCol().isEmpty() ? lit(1.0) : col(params.getWeightCol()).cast("double"));
-    return from.select(all.toArray(Column[]::new));
   }
 
   private IdRows rows() {
     if (rows == null) {
       rows =
           new IdRows(
-              selected(ValidationColumn.training(params, dataset)),
-              new IdChunk.Reader(columns, params.getLabelCol(), params.isClassifier()),
+              params.selected(ValidationColumn.training(params, dataset)),
+              params.reader(dataset),
               params.getMinCount(),
               new ModeTraining(params).balancesLoad());
     }
@@ -115,7 +99,7 @@ final class EmbeddingFit implements AutoCloseable {
     double half = 0.5 / (double) read.labels().numRows();
     double rate = read.labels().mean(0);
     return new FactorizationMachine(
-        params.isClassifier() ? new LogisticLoss() : new SquaredLoss(),
+        params.loss(),
         numFeatures,
         params.getFactorSize(),
         true,
@@ -127,23 +111,18 @@ final class EmbeddingFit implements AutoCloseable {
         WeightDecay.NONE);
   }
 
-  /** The product of two factors has the unit of the label. */
   private @Nullable WeightDecay weightDecay(FeatureStatistics labels) {
     double deviation = Math.sqrt(labels.variance(0));
-    double unit =
-        params.isClassifier() || deviation == 0
-            ? 1
-            : FeatureStatistics.rounded(deviation, deviation);
-    return params.isSet(params.regParam())
-        ? new WeightDecay(unit * params.getRegParam(), params.getRegParam())
-        : null;
+    double unit = deviation == 0 ? 1 : FeatureStatistics.rounded(deviation, deviation);
+    return params.isSet(params.regParam()) ? params.weightDecay(unit) : null;
   }
 
   private @Nullable JavaRDD<ExampleBlock> validation() {
     Dataset<?> marked = ValidationColumn.validation(params, dataset);
     return marked == null
         ? null
-        : rows().encode(selected(marked), count -> ValidationColumn.requireRows(params, count));
+        : rows()
+            .encode(params.selected(marked), count -> ValidationColumn.requireRows(params, count));
   }
 
   @Override

@@ -4,8 +4,11 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.incremental.BatchProblem.Penalty;
 import dev.triptych.core.model.Model;
+import dev.triptych.ml.history.LearnerFolder;
 import dev.triptych.spark.model.MllibModels;
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.apache.spark.ml.param.Params;
@@ -15,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An estimator that can learn from one batch after another.
  *
- * @param <M> MLlib's class of its models
+ * @param <M> the class of its models
  */
 public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Params {
   /**
@@ -34,11 +37,11 @@ public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Par
   /**
    * What an estimator learns incrementally. Internal; public for the subpackages.
    *
-   * @param rows reads a batch
+   * @param rows reads a batch for a folder
    * @param model of any width, given the number of classes
    */
   record Learnable(
-      Function<Dataset<?>, LearnerBatch> rows,
+      BiFunction<Dataset<?>, LearnerFolder, LearnerBatch> rows,
       IntFunction<Model> model,
       Penalty penalty,
       Conversion conversion,
@@ -57,16 +60,17 @@ public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Par
         IntFunction<Model> model,
         Penalty penalty) {
       return new Learnable(
-          rows.andThen(DatasetRows::orEmpty),
+          (batch, folder) -> rows.apply(batch).orEmpty(),
           model,
           penalty,
-          (trained, weights, keys, numFeatures) ->
-              converter(estimator, keys, numFeatures).convert(trained, weights).orElseThrow(),
+          (trained, weights, keys, folder) ->
+              converter(estimator, keys, folder).convert(trained, weights).orElseThrow(),
           null);
     }
 
     /** Returns the converter of weights whose keys are features. */
-    public static MllibModels converter(Params estimator, long[] keys, int numFeatures) {
+    public static MllibModels converter(Params estimator, long[] keys, LearnerFolder folder) {
+      int numFeatures = Objects.requireNonNull(folder.latest()).totals().numFeatures();
       int[] features = Arrays.stream(keys).mapToInt(key -> (int) key).toArray();
       return new MllibModels(estimator.uid(), features, numFeatures, false);
     }
@@ -78,10 +82,9 @@ public interface Incremental<M extends org.apache.spark.ml.Model<M>> extends Par
     }
   }
 
-  /**
-   * Internal. Makes MLlib's model of the weights of some ascending keys of a {@link LearnerBatch}.
-   */
+  /** Internal. Makes the model of a folder, given the weights of its ascending keys. */
   interface Conversion {
-    org.apache.spark.ml.Model<?> of(Model trained, double[] weights, long[] keys, int numFeatures);
+    org.apache.spark.ml.Model<?> of(
+        Model trained, double[] weights, long[] keys, LearnerFolder folder);
   }
 }

@@ -7,6 +7,7 @@ import dev.triptych.core.model.Model;
 import dev.triptych.core.training.Decision;
 import dev.triptych.ml.Incremental.Learnable;
 import dev.triptych.ml.history.LearnerFolder;
+import dev.triptych.ml.history.TableHeader;
 import dev.triptych.ml.history.Version;
 import dev.triptych.ml.history.Version.LearnedBatch;
 import dev.triptych.spark.files.HadoopConf;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * stream.writeStream().foreachBatch(learner::update).start();
  * </pre>
  *
- * @param <M> MLlib's class of the model
+ * @param <M> the class of the model
  */
 public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
   private static final Logger LOG = LoggerFactory.getLogger(IncrementalLearner.class);
@@ -46,6 +47,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
   private final LearnerFolder folder;
   private @Nullable Double halfLife;
   private @Nullable Integer keptRows;
+  private @Nullable Integer expireAfter;
 
   IncrementalLearner(Incremental<M> estimator, String path) {
     params = (ModeParams<?>) estimator.copy(ParamMap.empty());
@@ -92,6 +94,20 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
   }
 
   /**
+   * Lets a learner on IDs drop those that so many batches in a row have lacked; 0 keeps them. If
+   * not set, as for the latest batch in the folder, and at first 0.
+   */
+  public synchronized IncrementalLearner<M> setExpireAfter(int batches) {
+    require(
+        params instanceof EmbeddingEstimator,
+        "expireAfter: only the estimators on IDs drop entries; use halfLife to fade earlier rows");
+    require(
+        batches >= 0, "expireAfter: expected a number of batches, or 0 for never, got %s", batches);
+    expireAfter = batches;
+    return this;
+  }
+
+  /**
    * Scores a batch, learns from it and saves the result, unless it is empty or its ID has been
    * learned. If this throws, the model is unchanged, unless storage failed just after saving it;
    * either way, send the batch again.
@@ -113,7 +129,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
       }
       long begin = System.nanoTime();
       ((PipelineStage) params).transformSchema(batch.schema());
-      LearnerBatch rows = learnable.rows().apply(batch);
+      LearnerBatch rows = learnable.rows().apply(batch, folder);
       Solver.with(batch, rows, open -> learn(open, batch, batchId, stream, latest, begin));
       if (stream != null && stream.number() != batchId) {
         folder.recordPassed(stream.number());
@@ -143,7 +159,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
           folder.history().get(folder.history().size() - 1).id(),
           undone.subList(resent + 1, undone.size()));
     }
-    String checksum = seen.numRows() == 0 ? "" : BadBatch.checksum(rows);
+    String checksum = seen.numRows() == 0 ? "" : rows.checksum();
     if (seen.numRows() == 0 || BadBatch.isReplay(folder.history(), id, checksum, query)) {
       LOG.info("{}: skipping batch {}, which is empty or has been learned", folder, id);
       return false;
@@ -158,8 +174,11 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
     Integer limit = keptRows != null || latest == null ? keptRows : latest.keptRows();
     BatchTraining.Result result =
         new BatchTraining(params, learnable, fading, limit)
-            .train(rows, kind, latest, folder.position(), folder.rows(), folder.kept());
+            .train(rows, kind, latest, folder.position(), rows.known(folder.rows()), folder.kept());
     BatchProblem.Update update = result.update();
+    TableHeader table = latest == null ? null : latest.table();
+    int expiry = Objects.requireNonNullElse(expireAfter, table == null ? 0 : table.expireAfter());
+    LearnerBatch.Saved saved = rows.save(update.rows(), expiry);
     LearnedBatch line =
         new LearnedBatch(
             id,
@@ -182,11 +201,12 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
             Double.isFinite(fading) ? (Double) fading : null,
             limit,
             update.totals(),
-            result.plan(),
+            ListUtils.union(saved.plan(), result.plan()),
             List.of(line),
             null,
-            undone.stream().filter(each -> each.id() != id).toList()),
-        update.rows(),
+            undone.stream().filter(each -> each.id() != id).toList(),
+            saved.table()),
+        saved.rows(),
         update.kept());
     if (update.warning() != null) {
       LOG.warn("{}: batch {}: {}", folder, id, update.warning());
@@ -249,7 +269,7 @@ public final class IncrementalLearner<M extends org.apache.spark.ml.Model<M>> {
     long[] keys = folder.rows().keys();
     Model trained = kind(latest).withNumFeatures(keys.length);
     double[] weights = folder.rows().weights(trained, keys, latest.totals());
-    var model = learnable.conversion().of(trained, weights, keys, latest.totals().numFeatures());
+    var model = learnable.conversion().of(trained, weights, keys, folder);
     return (M) params.copyValues(model, ParamMap.empty());
   }
 

@@ -100,6 +100,11 @@ public final class Id {
     };
   }
 
+  /** Returns a hash that is the same in every process. */
+  public long hash() {
+    return hash(tag, value);
+  }
+
   static long hash(int tag, long value) {
     return IndexPermutation.mix(value + tag * 0x9E3779B97F4A7C15L);
   }

@@ -158,7 +158,7 @@ public final class BatchProblem {
     if (earlier.labels().weight() == 0
         && size > model.numFeatureParameters()
         && rows[at(size - 1) + CURVATURE] == 0) {
-      before[size - 1] = firstIntercept(model, labels.mean()) / change.labelUnit();
+      before[size - 1] = firstIntercept(model, labels.mean(), numRows) / change.labelUnit();
     }
     inherit(model, batch, known.size());
     replayedRows = replay.block(keys, change, before);
@@ -304,11 +304,13 @@ public final class BatchProblem {
     return model.labelKind() == LabelKind.REAL;
   }
 
-  private static double firstIntercept(Model model, double labelMean) {
+  private static double firstIntercept(Model model, double labelMean, long numRows) {
+    double halfRow = 0.5 / (double) numRows;
     return switch (model.labelKind()) {
       case REAL -> labelMean;
       case COUNT -> labelMean > 0 ? Math.log(labelMean) : 0;
-      case BINARY, CLASS -> 0;
+      case BINARY -> Math.log((labelMean + halfRow) / (1 - labelMean + halfRow));
+      case CLASS -> 0;
     };
   }
 

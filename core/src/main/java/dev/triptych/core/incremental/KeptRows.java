@@ -138,6 +138,11 @@ public final class KeptRows {
     return Math.log(value) / Math.log(2);
   }
 
+  /** Returns the features of all rows, in ascending order. */
+  public long[] keys() {
+    return features(1);
+  }
+
   /** Returns the features that at least so many rows have, in ascending order. */
   long[] features(int minRows) {
     long[] all = rows.stream().flatMapToLong(row -> Arrays.stream(row.keys)).sorted().toArray();

@@ -32,10 +32,24 @@ public record Totals(
   /** Returns the state before the first batch, whose columns are these features. */
   public static Totals first(Model model, int numFeatures, long[] keys, FeatureStatistics columns) {
     int[] centered = IncrementalPlan.centered(model, columns, numFeatures);
-    return new Totals(
+    return first(
         numFeatures,
         Arrays.stream(centered).map(j -> (int) keys[j]).toArray(),
         Arrays.stream(centered).mapToDouble(columns::mean).toArray(),
+        columns);
+  }
+
+  /** The same for a learner that centers no feature. */
+  public static Totals uncentered(int numFeatures, FeatureStatistics columns) {
+    return first(numFeatures, new int[0], new double[0], columns);
+  }
+
+  private static Totals first(
+      int numFeatures, int[] centered, double[] means, FeatureStatistics columns) {
+    return new Totals(
+        numFeatures,
+        centered,
+        means,
         new LabelMoments(0, 0, 0),
         0,
         IncrementalPlan.firstPrecision(columns),

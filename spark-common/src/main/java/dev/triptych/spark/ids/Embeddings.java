@@ -6,11 +6,16 @@ import static org.apache.spark.sql.functions.struct;
 import static org.apache.spark.sql.functions.udf;
 
 import dev.triptych.core.data.FeatureScaling;
+import dev.triptych.core.data.Id;
+import dev.triptych.core.data.IdMap;
 import dev.triptych.core.family.fm.EmbeddingTable;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.spark.cluster.Collect;
+import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.read.InternalRows;
 import java.io.Serializable;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -28,6 +33,7 @@ import org.apache.spark.sql.catalyst.CatalystTypeConverters;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.types.DataType;
 import org.apache.spark.sql.types.DataTypes;
+import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 import scala.Function1;
 import scala.Tuple2;
@@ -83,6 +89,53 @@ public final class Embeddings implements Serializable {
   Embeddings(Header header, EmbeddingTable onDriver) {
     this.header = header;
     this.onDriver = onDriver;
+  }
+
+  /** Copies the IDs to the driver, or a large table to the executors' disks; a Spark job. */
+  static Embeddings of(
+      SparkSession spark, Header header, EmbeddingTable head, JavaRDD<EmbeddingTable> ids) {
+    if (header.fitsDriver()) {
+      List<EmbeddingTable> all = new ArrayList<>(List.of(head));
+      Collect.forEach(ids, all::add);
+      return new Embeddings(header, EmbeddingTable.concat(all, header.width));
+    }
+    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
+    JavaRDD<EmbeddingTable> pieces = stored(ids).union(context.parallelize(List.of(head), 1));
+    return new Embeddings(header, head)
+        .storedIn(EmbeddingRows.toRows(spark, pieces, header.columns()), pieces, null);
+  }
+
+  /** Nothing can recompute the pieces, so a cluster keeps them on the disks of two executors. */
+  private static JavaRDD<EmbeddingTable> stored(JavaRDD<EmbeddingTable> pieces) {
+    SparkContext spark = pieces.context();
+    boolean hasPeers = !spark.isLocal() && spark.getExecutorIds().size() > 1;
+    pieces.setName("embeddings");
+    pieces.persist(hasPeers ? StorageLevel.DISK_ONLY_2() : StorageLevel.DISK_ONLY());
+    pieces.rdd().localCheckpoint();
+    try {
+      WatchedJob.run(
+          JavaSparkContext.fromSparkContext(spark), "copying the embeddings", pieces::count);
+    } catch (Exception e) { // Spark throws checked exceptions without declaring them.
+      pieces.unpersist(false);
+      throw e;
+    }
+    return pieces;
+  }
+
+  /**
+   * Returns the entries that are no IDs with these counts: the numeric features, as IDs of one more
+   * column, and then the shared ones.
+   */
+  public static IdMap headIds(int numNumeric, long[] counts) {
+    IdMap head = new IdMap(counts.length);
+    int numColumns = counts.length - numNumeric;
+    Id key = new Id();
+    for (int k = 0; k < counts.length; k++) {
+      head.setNumber(
+          head.add(k < numNumeric ? key.setInteger(numColumns, k) : key.setShared(k - numNumeric)),
+          counts[k]);
+    }
+    return head;
   }
 
   /**

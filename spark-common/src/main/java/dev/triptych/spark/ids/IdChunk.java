@@ -10,6 +10,8 @@ import java.io.Serializable;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import org.apache.spark.ml.linalg.SparseVector;
 import org.apache.spark.sql.catalyst.InternalRow;
@@ -41,13 +43,34 @@ public final class IdChunk implements Serializable {
     this.codes = codes;
   }
 
+  /** Returns the rows that have each ID of some chunks. */
+  public static IdMap counts(Iterator<IdChunk> chunks) {
+    IdMap all = new IdMap(0);
+    chunks.forEachRemaining(chunk -> all.addAll(chunk.counts));
+    return all;
+  }
+
+  /** Encodes the rows by a dictionary. Other IDs get the feature of their column's shared entry. */
+  public ExampleBlock encode(
+      IdMap features, IntUnaryOperator shared, int numFeatures, Change change) {
+    return encode(
+        id -> {
+          int position = features.find(id);
+          return position < 0 ? shared.applyAsInt(id.column()) : (int) features.numberAt(position);
+        },
+        numFeatures,
+        change);
+  }
+
   /**
-   * Returns the rows over the dictionary's features.
+   * Returns the rows with a feature for each ID.
    *
-   * @param featureOf by position of an ID
    * @param change of the labels, weights and numeric features
    */
-  ExampleBlock encode(int[] featureOf, int numFeatures, Change change) {
+  public ExampleBlock encode(ToIntFunction<Id> feature, int numFeatures, Change change) {
+    Id key = new Id();
+    int[] featureOf = new int[counts.size()];
+    Arrays.setAll(featureOf, k -> feature.applyAsInt(counts.keyAt(k, key)));
     ExampleBlock rest = change.apply(numbers);
     int numRows = rest.numRows();
     int[] starts = new int[numRows + 1];

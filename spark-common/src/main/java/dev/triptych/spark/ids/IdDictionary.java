@@ -14,6 +14,7 @@ import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.HashPartitioner;
 import org.apache.spark.TaskContext;
@@ -230,28 +231,15 @@ public final class IdDictionary implements AutoCloseable {
   private static ExampleBlock encode(
       IdChunk chunk, IdMap features, Numbering numbering, IdChunk.Change change) {
     int[] shared = numbering.sharedFeatures;
-    int[] featureOf = new int[chunk.counts.size()];
-    Id key = new Id();
-    for (int k = 0; k < featureOf.length; k++) {
-      int position = features.find(chunk.counts.keyAt(k, key));
-      featureOf[k] = position < 0 ? shared[key.column()] : (int) features.numberAt(position);
-    }
-    return chunk.encode(featureOf, shared[shared.length - 1], change);
+    return chunk.encode(features, column -> shared[column], shared[shared.length - 1], change);
   }
 
-  /**
-   * Returns the entries that are no IDs: the numeric features, as IDs of one more column, and the
-   * shared ones.
-   */
+  /** Returns the {@linkplain Embeddings#headIds entries that are no IDs}. */
   Entries head(IdChunk.Summary seen) {
-    IdMap counts = new IdMap(numNumeric + numColumns);
-    Id key = new Id();
-    for (int j = 0; j < numNumeric; j++) {
-      counts.setNumber(counts.add(key.setInteger(numColumns, j)), seen.features().numNonZeros(j));
-    }
-    for (int c = 0; c < numColumns; c++) {
-      counts.setNumber(counts.add(key.setShared(c)), sharedCounts[c]);
-    }
+    LongStream ofNumeric = IntStream.range(0, numNumeric).mapToLong(seen.features()::numNonZeros);
+    IdMap counts =
+        Embeddings.headIds(
+            numNumeric, LongStream.concat(ofNumeric, Arrays.stream(sharedCounts)).toArray());
     IntStream sharedFeatures = Arrays.stream(numbering.sharedFeatures, 0, numColumns);
     return new Entries(
         counts, IntStream.concat(IntStream.range(0, numNumeric), sharedFeatures).toArray());

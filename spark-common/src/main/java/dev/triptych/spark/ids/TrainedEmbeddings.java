@@ -1,26 +1,18 @@
 package dev.triptych.spark.ids;
 
-import static dev.triptych.core.InvalidInputException.require;
-
 import dev.triptych.core.conditioning.Standardization;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.family.fm.EmbeddingTable;
 import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.model.SparseWeights;
-import dev.triptych.spark.cluster.Collect;
-import dev.triptych.spark.cluster.WatchedJob;
 import dev.triptych.spark.ids.IdDictionary.Entries;
 import dev.triptych.spark.rdd.Broadcasts;
 import java.io.Serializable;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
-import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.sql.SparkSession;
-import org.apache.spark.storage.StorageLevel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,48 +68,13 @@ public record TrainedEmbeddings(
         dictionary
             .ids(EmbeddingRows.pieceSize(width))
             .map(entries -> table(entries, machine, source, units));
-    if (header.fitsDriver()) {
-      List<EmbeddingTable> all = new ArrayList<>(List.of(head));
-      Collect.forEach(ids, all::add);
-      return new Embeddings(header, EmbeddingTable.concat(all, width));
-    }
-    JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
-    JavaRDD<EmbeddingTable> pieces = stored(ids).union(context.parallelize(List.of(head), 1));
-    return new Embeddings(header, head)
-        .storedIn(EmbeddingRows.toRows(spark, pieces, header.columns()), pieces, null);
+    return Embeddings.of(spark, header, head, ids);
   }
 
-  /** Nothing can recompute the pieces, so a cluster keeps them on the disks of two executors. */
-  private static JavaRDD<EmbeddingTable> stored(JavaRDD<EmbeddingTable> pieces) {
-    SparkContext spark = pieces.context();
-    boolean hasPeers = !spark.isLocal() && spark.getExecutorIds().size() > 1;
-    pieces.setName("embeddings");
-    pieces.persist(hasPeers ? StorageLevel.DISK_ONLY_2() : StorageLevel.DISK_ONLY());
-    pieces.rdd().localCheckpoint();
-    try {
-      WatchedJob.run(
-          JavaSparkContext.fromSparkContext(spark), "copying the embeddings", pieces::count);
-    } catch (Exception e) { // Spark throws checked exceptions without declaring them.
-      pieces.unpersist(false);
-      throw e;
-    }
-    return pieces;
-  }
-
-  /** An entry that no row has would keep its random factors, so it becomes 0. */
   private static EmbeddingTable table(
       Entries entries, FactorizationMachine machine, Source source, double[] units) {
     double[] trained = read(source, SparseWeights.parameters(machine, entries.features()));
-    float[] weights = new float[entries.features().length * units.length];
-    boolean areFinite = true;
-    for (int k = 0, j = 0; j < weights.length; k++) {
-      for (double unit : units) {
-        weights[j] = entries.counts().numberAt(k) == 0 ? 0 : (float) (unit * trained[j]);
-        areFinite &= Float.isFinite(weights[j++]);
-      }
-    }
-    require(areFinite, "the weights exceed the range of float32; divide the labels by their size");
-    return new EmbeddingTable(entries.counts(), units.length, weights);
+    return EmbeddingTable.of(entries.counts(), trained, units);
   }
 
   private static double[] read(Source source, int[] keys) {

@@ -13,10 +13,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSError;
+import org.apache.hadoop.fs.Path;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,8 +61,8 @@ public final class LearnerFolder {
   private long sinceSnapshot;
   private long lastWritten;
 
-  /** The latest batch of a version, and the snapshot that it needs. */
-  private record Mark(long batchId, long snapshot) {}
+  /** The latest batch of a version, and the snapshot and any table that it needs. */
+  private record Mark(long batchId, long snapshot, @Nullable TableHeader table) {}
 
   /** Opens a folder, which need not exist; without {@code hasRows}, only headers are read. */
   public LearnerFolder(String path, Configuration conf, boolean hasRows) {
@@ -188,8 +192,12 @@ public final class LearnerFolder {
     apply(version);
     try {
       latestTime = files.time(lastWritten); // Without it, the next batch reads the folder again.
+      long first = deletesRows ? 0 : firstForRollback();
       // Readers may still need the previous snapshot.
-      files.prune(deletesRows ? lastWritten : Math.min(base, firstForRollback()), lastWritten);
+      files.prune(deletesRows ? lastWritten : Math.min(base, first), lastWritten);
+      if (first > 0 && version.table() != null) {
+        files.pruneTables(tablesForRollback(), lastWritten);
+      }
     } catch (IOException | RuntimeException e) {
       LOG.warn(
           "{}: saved version {}, but cannot remove older ones yet: {}",
@@ -218,6 +226,29 @@ public final class LearnerFolder {
     return number == 0 ? 0 : Objects.requireNonNull(marks.get(number)).snapshot;
   }
 
+  /** Returns the tables of the files that {@link #firstForRollback} has marked. */
+  private Set<String> tablesForRollback() {
+    return marks.values().stream()
+        .flatMap(mark -> Stream.ofNullable(mark.table))
+        .map(TableHeader::name)
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns a name for the table of the next version, which no other attempt has. */
+  public String newTableName() {
+    return VersionFiles.newTableName(latest == null ? 1 : latest.number() + 1);
+  }
+
+  /** Returns the path of a table. */
+  public Path pathOf(String table) {
+    return files.pathOf(table);
+  }
+
+  /** Returns the version that was last read or saved, or null. */
+  public @Nullable Version latest() {
+    return latest;
+  }
+
   /**
    * Returns the latest file up to a number whose state is that after a batch, or 0 if it is gone.
    */
@@ -228,7 +259,10 @@ public final class LearnerFolder {
         if (mark == null) {
           Version header = files.read(number, null);
           mark =
-              new Mark(header.history().get(header.history().size() - 1).id(), header.snapshot());
+              new Mark(
+                  header.history().get(header.history().size() - 1).id(),
+                  header.snapshot(),
+                  header.table());
           marks.put(number, mark);
         }
         if (mark.batchId == batchId) {
@@ -250,7 +284,8 @@ public final class LearnerFolder {
     long last = Objects.requireNonNull(latest).number();
     try {
       long number = versionAfter(batchId, last);
-      if (number == 0) {
+      TableHeader table = number == 0 ? null : Objects.requireNonNull(marks.get(number)).table;
+      if (number == 0 || (table != null && !files.hasTable(table.name()))) {
         throw new FileNotFoundException();
       }
       latest = null;

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param writer identifies the object that wrote it; null in format 1
  * @param undone the batches of streaming queries that a rollback has removed, until they are
  *     learned again or given up; absent before format 3
+ * @param table null unless the learner is on IDs; the versions then have only its head
  */
 public record Version(
     int format,
@@ -40,7 +41,8 @@ public record Version(
     List<Decision> plan,
     List<LearnedBatch> history,
     @Nullable String writer,
-    List<LearnedBatch> undone) {
+    List<LearnedBatch> undone,
+    @Nullable TableHeader table) {
   public static final int FORMAT = 3;
 
   public Version {
@@ -72,7 +74,8 @@ public record Version(
         plan,
         batches,
         by,
-        missing);
+        missing,
+        table);
   }
 
   /**

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,13 +36,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The files {@code version-N} of a learner. Each has a {@link Version} as JSON, {@link FeatureRows}
  * and, from format 2, {@link KeptRows}, each with a checksum. A file appears by a rename, and never
- * changes. A file {@code empty-ID} records a stream's latest batch without rows.
+ * changes. A file {@code empty-ID} records a stream's latest batch without rows. A learner on IDs
+ * also has subfolders {@code table-N-*}, each of which is complete before a version names it.
  */
 final class VersionFiles {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern NAME = Pattern.compile("version-(\\d{10})");
   private static final Pattern UNFINISHED = Pattern.compile("\\.unfinished-(\\d{10})-.*");
   private static final Pattern EMPTY = Pattern.compile("empty-(\\d{1,18})");
+  private static final Pattern TABLE = Pattern.compile("table-(\\d{10})-.*");
   private static final int BUFFER = 1 << 16;
 
   private final FileSystem files;
@@ -194,6 +197,30 @@ final class VersionFiles {
       long attempt = number(UNFINISHED, file);
       if ((version > 0 && version < first) || (attempt > 0 && attempt <= latest)) {
         files.delete(file, false);
+      }
+    }
+  }
+
+  static String newTableName(long version) {
+    return String.format(Locale.ROOT, "table-%010d-%s", version, UUID.randomUUID());
+  }
+
+  Path pathOf(String table) {
+    return new Path(files.makeQualified(folder), table);
+  }
+
+  boolean hasTable(String name) throws IOException {
+    return files.exists(pathOf(name));
+  }
+
+  /**
+   * Deletes the other tables, except those that a writer has begun after version {@code latest}.
+   */
+  void pruneTables(Set<String> needed, long latest) throws IOException {
+    for (Path table : list()) {
+      long version = number(TABLE, table);
+      if (version > 0 && version <= latest && !needed.contains(table.getName())) {
+        files.delete(table, true);
       }
     }
   }

@@ -63,13 +63,13 @@ final class RatingBatch implements LearnerBatch {
             new SquaredLoss(), 1, als.getRank(), IncrementalPlan.RATING_FACTOR_SCALE);
     WeightDecay decay = new WeightDecay(als.getRegParam(), als.getRegParam());
     return new Incremental.Learnable(
-        batch -> new RatingBatch(als, batch),
+        (batch, folder) -> new RatingBatch(als, batch),
         numClasses -> model,
         new BatchProblem.Penalty(
             labels -> new Regularizer(0, 0),
             false,
             als.isSet(als.regParam()) ? labels -> decay : null),
-        (trained, weights, keys, numFeatures) -> model(als, keys, weights),
+        (trained, weights, keys, folder) -> model(als, keys, weights),
         null);
   }
 

@@ -351,7 +351,7 @@ public class GeneralizedLinearRegression
         "what needs reweighted least squares, such as other families than gaussian, poisson and binomial");
     boolean isGaussian = loss instanceof SquaredLoss;
     return new Learnable(
-        batch -> rows(batch).orEmpty(),
+        (batch, folder) -> rows(batch).orEmpty(),
         numClasses -> new LinearModel(Objects.requireNonNull(loss), 1, getFitIntercept()),
         new Penalty(
             labels ->
@@ -359,8 +359,8 @@ public class GeneralizedLinearRegression
                     getRegParam() * (isGaussian ? 1 / labels.unit() : labels.mean()), 0),
             isGaussian,
             null),
-        (trained, weights, keys, numFeatures) ->
-            Learnable.converter(this, keys, numFeatures).generalized(trained, weights),
+        (trained, weights, keys, folder) ->
+            Learnable.converter(this, keys, folder).generalized(trained, weights),
         null);
   }
 

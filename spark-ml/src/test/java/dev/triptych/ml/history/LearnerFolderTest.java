@@ -65,7 +65,8 @@ class LearnerFolderTest {
             List.of(),
             history,
             null,
-            List.of()),
+            List.of(),
+            null),
         rows,
         KeptRows.NONE);
   }

@@ -27,6 +27,23 @@ public final class EmbeddingTable implements Serializable {
     this.weights = weights;
   }
 
+  /**
+   * Rounds trained weights, after multiplying each slot by its unit. An entry that no row has would
+   * keep its random factors, so it becomes 0.
+   */
+  public static EmbeddingTable of(IdMap counts, double[] trained, double[] units) {
+    float[] weights = new float[counts.size() * units.length];
+    boolean areFinite = true;
+    for (int k = 0, j = 0; j < weights.length; k++) {
+      for (double unit : units) {
+        weights[j] = counts.numberAt(k) == 0 ? 0 : (float) (unit * trained[j]);
+        areFinite &= Float.isFinite(weights[j++]);
+      }
+    }
+    require(areFinite, "the weights exceed the range of float32; divide the labels by their size");
+    return new EmbeddingTable(counts, units.length, weights);
+  }
+
   /** Joins tables that have no key in common. */
   public static EmbeddingTable concat(List<EmbeddingTable> tables, int width) {
     int size = tables.stream().mapToInt(table -> table.counts.size()).sum();
