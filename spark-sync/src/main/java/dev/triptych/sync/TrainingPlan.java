@@ -176,21 +176,32 @@ record TrainingPlan(
   /** Returns the diagonal preconditioner of this plan's objective, or of a slice of it. */
   Coordinates preconditioner(Objective objective, FeatureMoments features) {
     Model model = objective.model();
-    double rate =
-        labelSums != null && model.labelKind() == LabelKind.COUNT
-            ? labelSums[0] / (double) numRows
-            : 0;
     Preconditioned plain =
         new Preconditioned(
             features,
             model.parametersPerFeature(),
-            rate > 0 ? rate : model.curvatureBound(model.hasIntercepts() ? 0 : 1),
+            typicalCurvature(model),
             objective::penaltyCurvature,
             model.hasIntercepts(),
             objective.interceptCurvature());
     return labelSums == null || model.labelKind() != LabelKind.CLASS
         ? plain
         : plain.withClassWeights(labelSums);
+  }
+
+  /**
+   * Returns the loss's curvature along a score: the mean count, the mean share of a row's class, or
+   * its bound. With many classes the bound is far too large, which slows common features.
+   */
+  private double typicalCurvature(Model model) {
+    double bound = model.curvatureBound(model.hasIntercepts() ? 0 : 1);
+    if (labelSums != null && model.labelKind() == LabelKind.COUNT && labelSums[0] > 0) {
+      return labelSums[0] / (double) numRows;
+    } else if (labelSums != null && model.labelKind() == LabelKind.CLASS) {
+      double total = Arrays.stream(labelSums).sum();
+      return Math.min(bound, Arrays.stream(labelSums).map(sum -> Math.pow(sum / total, 2)).sum());
+    }
+    return bound;
   }
 
   /** Call it on the driver: an objective leaves its warm start behind when it is serialized. */

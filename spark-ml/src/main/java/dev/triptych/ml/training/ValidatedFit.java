@@ -14,6 +14,7 @@ import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.plan.ModelFamily;
 import dev.triptych.core.plan.Plan;
+import dev.triptych.core.plan.Safeguards;
 import dev.triptych.core.plan.ValidationPlan;
 import dev.triptych.core.training.EarlyStopping;
 import dev.triptych.core.training.Phase;
@@ -243,7 +244,8 @@ record ValidatedFit(PlannedRun planned, ValidationRows rows, Validator validator
       return run;
     } else if (keepsWeights
         || family.has(ModelFamily.Trait.CONVEX)
-        || minority < ValidationPlan.AMPLE_MINORITY) {
+        || minority < ValidationPlan.AMPLE_MINORITY
+        || restsOnCopies()) {
       warnings.accept(
           new SettingMessage(
               "the validation loss is no lower than that of a constant; try a stronger penalty or more informative features"));
@@ -254,6 +256,12 @@ record ValidatedFit(PlannedRun planned, ValidationRows rows, Validator validator
             "the model is a constant, because no epoch predicted the %d validation rows better; add rows or more informative features, or set %s to 0 to keep the trained weights",
             rows.size().numRows(), Setting.VALIDATION));
     return planned.append(run, Phase.BEST_WEIGHTS, Objects.requireNonNull(constant), FREE);
+  }
+
+  /** A few copied rows are weaker evidence than the linear model's own cross-validation. */
+  private boolean restsOnCopies() {
+    return planned.plan().finish().triesLinear()
+        && planned.plan().safeguards().split() == Safeguards.Split.GROUPED;
   }
 
   private boolean beats(double @Nullable [] constant) {

@@ -10,10 +10,12 @@ import dev.triptych.ml.classification.LogisticRegression;
 import dev.triptych.ml.regression.GeneralizedLinearRegression;
 import dev.triptych.ml.sweep.Problem.Example;
 import dev.triptych.ml.sweep.Problem.Flaw;
+import dev.triptych.testing.SparkSessions;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.spark.ml.feature.FeatureHasher;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
 import org.apache.spark.ml.regression.GeneralizedLinearRegressionModel;
@@ -157,5 +159,31 @@ class ConvexFitsIT {
 
   private static double mean(int code) {
     return 0.2 * Math.exp(Math.sin(code));
+  }
+
+  @Test
+  void aSoftmaxOfManyOrderedClassesReachesItsMinimumInFewIterations() {
+    Dataset<Row> rows =
+        SparkSessions.local()
+            .range(0, 3000, 1, 1)
+            .selectExpr(
+                "double(id % 48) AS label",
+                "1960 + id % 48 + round(3 * randn(1)) AS year",
+                "string(pmod(hash(id), 400)) AS word");
+    Dataset<Row> hashed =
+        new FeatureHasher()
+            .setInputCols(new String[] {"year", "word"})
+            .setNumFeatures(512)
+            .setOutputCol("features")
+            .transform(rows);
+    LogisticRegression estimator =
+        new LogisticRegression().setRegParam(0.001).setStandardization(false);
+
+    double early =
+        RunSummary.of(estimator.setMaxIter(30).fit(hashed).summary()).run().finalObjective();
+    double minimum =
+        RunSummary.of(estimator.setMaxIter(300).fit(hashed).summary()).run().finalObjective();
+
+    assertThat(early).isCloseTo(minimum, withinPercentage(0.1));
   }
 }

@@ -6,9 +6,12 @@ import dev.triptych.ml.sweep.Problem.Example;
 import dev.triptych.ml.sweep.Problem.Flaw;
 import dev.triptych.testing.Sampled;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
+import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.ml.linalg.Vectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -180,5 +183,27 @@ class FlawedDataIT {
     Problem problem = new Problem(1, subject, 2000, 3, 0, false, false, 0, 1, 0, noise, Flaw.NONE);
 
     assertThat(new Trial(problem).plan()).contains("held-out rows, stratified");
+  }
+
+  /** The held-out copies of a dozen positives favor a constant by chance. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 6})
+  void oversampledPositivesDoNotTurnTheModelIntoAConstant(long seed) {
+    Random random = new Random(seed);
+    List<Example> rows = new ArrayList<>();
+    for (int row = 0; row < 2000; row++) {
+      double[] x = DoubleStream.generate(random::nextGaussian).limit(10).toArray();
+      boolean isPositive = random.nextDouble() < 1 / (1 + Math.exp(3.3 - 0.7 * x[0]));
+      rows.addAll(
+          Collections.nCopies(
+              isPositive ? 20 : 1, new Example(Vectors.dense(x), isPositive ? 1 : 0)));
+    }
+
+    var score =
+        Subject.scores(Subject.NETWORK.estimator("sync", 10).fit(Subject.NETWORK.table(rows)));
+
+    Vector high = Vectors.sparse(10, new int[] {0}, new double[] {1});
+    assertThat(score.applyAsDouble(high) - score.applyAsDouble(Vectors.zeros(10)))
+        .isBetween(0.3, 1.1);
   }
 }
