@@ -86,7 +86,7 @@ def refit(spark: Any, days: Days, is_warm: bool) -> Iterator[Step]:
         yield time.monotonic() - start, _scorer(model, days[number + 1])
 
 
-def _vowpal_wabbit(*arguments: Any) -> None:
+def run_vowpal_wabbit(*arguments: Any) -> None:
     vowpalwabbit.Workspace(arg_list=["--quiet", "--loss_function=logistic", *map(str, arguments)]).finish()
 
 
@@ -106,9 +106,9 @@ def vowpal_wabbit(days: Days, rate: float) -> Iterator[Step]:
         for day, following in zip(days, days[1:]):
             start = time.monotonic()
             resume = ["-i", model] if model.exists() else ["-b", 21]
-            _vowpal_wabbit("-d", day.with_suffix(".vw"), "-l", rate, "-f", model, *resume)
+            run_vowpal_wabbit("-d", day.with_suffix(".vw"), "-l", rate, "-f", model, *resume)
             seconds = time.monotonic() - start
-            _vowpal_wabbit("-d", following.with_suffix(".vw"), "-t", "-i", model, "-p", scores)
+            run_vowpal_wabbit("-d", following.with_suffix(".vw"), "-t", "-i", model, "-p", scores)
             yield seconds, lambda: np.loadtxt(scores)
 
 

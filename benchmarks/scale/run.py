@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 import held_out
+import id_days
 import incremental
 import jobs
 import on_hosts
@@ -22,6 +23,7 @@ COMMANDS = {
     "held-out": "fits problems without tuning, beside a peer",
     "hosts": "the same on test hosts, whose bytes are counted",
     "incremental": "replays drifting days",
+    "id-days": "the same with raw IDs that turn over",
 }
 
 
@@ -31,8 +33,9 @@ def main(arguments: list[str]) -> int:
     command, rest = parser.parse_args(arguments[:1]).command, arguments[1:]
     if command == "tables":
         return tables.main(rest, HOME)
-    if command == "incremental":
-        return incremental.main(rest, JAR, HOME / "target" / "scale" / "data")
+    if command in ("incremental", "id-days"):
+        replay = incremental.main if command == "incremental" else id_days.main
+        return replay(rest, JAR, HOME / "target" / "scale" / "data")
     mains = {"jobs": jobs.main, "words": words.main, "held-out": held_out.main, "hosts": on_hosts.main}
     return mains[command](rest, JAR)
 

@@ -67,6 +67,19 @@ def test_a_validator_prefers_factors_and_saves_no_checkpoint_folder(log, tmp_pat
     assert not loaded.getEstimator().isSet("checkpointDir")
 
 
+@classic_only
+def test_a_learner_drops_expired_ids(log, tmp_path):
+    learner = EmbeddingClassifier(idCols=["visitor", "ad"], mode="sync").incremental(tmp_path, expireAfter=1)
+    learner.update(log, 1)
+    learner.update(log.where("visitor < 2"), 2)
+
+    model = learner.model()
+
+    visitors = model.embeddings.where("`column` = 'visitor' AND NOT shared")
+    assert sorted(row.id for row in visitors.collect()) == ["0", "1"]
+    assert model.transform(log).where("visitor < 2 AND prediction != label").count() == 0
+
+
 @pytest.mark.skipif(not REMOTE, reason="only Spark Connect refuses")
 def test_spark_connect_names_the_alternative(spark):
     with pytest.raises(RuntimeError, match="FeatureHasher"):

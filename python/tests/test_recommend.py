@@ -44,3 +44,6 @@ def test_tunes_by_lists_and_serves_a_new_user_from_a_loaded_model(spark, tmp_pat
 
     assert model.rank == 2
     assert {(row.user, row.item) for row in lists.collect()} == {(99, 7), (99, 9)}
+    both = spark.sql("VALUES 0, 99 AS t(user)")
+    lists = triptych.recommend(model, top=1, history=history, users=both, estimator=als)
+    assert {(row.user, row.item % 2) for row in lists.collect()} == {(0, 0), (99, 1)}

@@ -91,7 +91,7 @@ final class ModelFiles {
       Location folder = out.resolve(SavedPipeline.FOLDER).resolve(run);
       pipeline.get().write().overwrite().save(folder.url());
       if (log != null) {
-        SavedInteractions.writeOnce(log, schema, out);
+        SavedInteractions.writeOnce(log, log.implicitLambda(problem), schema, out);
       }
       new SavedPipeline(folder, problem.ranksItems() ? schema.withoutLabel() : schema)
           .writeSchema();

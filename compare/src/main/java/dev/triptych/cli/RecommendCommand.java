@@ -8,16 +8,16 @@ import dev.triptych.spark.files.UrlPasswords;
 import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.read.InputNotes;
 import dev.triptych.spark.read.ReadOptions;
-import dev.triptych.spark.table.RatingsEncoder;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.apache.spark.ml.recommendation.ALSModel;
-import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -56,26 +56,33 @@ final class RecommendCommand extends ServingCommand {
           "Only recommend the items in these files or in table:NAME, given as for --data.")
   @Nullable String items;
 
+  @Option(
+      names = "--history",
+      paramLabel = "PATH",
+      description =
+          "Recommend for the users of these rows, which are like the training data, from those rows alone.")
+  @Nullable String history;
+
   @Override
   Job prepare(Location folder, ReadOptions reading) throws IOException {
     require(top >= 1, "--top: expected at least 1, got %d", top);
     require(
         data == null || users.isEmpty(), "--users: expected either --users or --data, got both");
+    require(
+        history == null || (data == null && users.isEmpty()),
+        "--history: names the users itself; omit --users and --data");
 
     SavedInteractions saved = SavedInteractions.find(folder);
     Location weights = saved.weights(mode);
+    UserHistory solver = history == null ? null : UserHistory.of(saved);
     return (session, target, notes) -> {
       notes.add("Model", weights.toString());
       ALSModel als = ModelFiles.reading(weights, () -> ALSModel.load(weights.url()));
-      Dataset<Row> given =
-          data != null
-              ? InputLoader.users(session, DataSource.of(data), reading, saved.userColumn(), notes)
-              : users.isEmpty() ? null : session.createDataset(users, Encoders.STRING()).toDF();
-      Dataset<Row> known = saved.table(session, "users");
       Dataset<Row> asked =
-          TopLists.joined(
-              given == null ? known.withColumnRenamed("name", "key") : matched(given, known),
-              als.userFactors());
+          solver == null
+              ? savedUsers(session, als, saved, reading, notes)
+              : solver.users(
+                  session, als, DataSource.of(Objects.requireNonNull(history)), reading, notes);
       Row counts = asked.selectExpr("count(*)", "count_if(features IS NULL)").first();
       notes.add("Users", String.format(Locale.ROOT, "%,d", counts.getLong(0)));
       if (counts.getLong(1) > 0) {
@@ -87,7 +94,8 @@ final class RecommendCommand extends ServingCommand {
       if (items != null) {
         Dataset<Row> named =
             InputLoader.users(session, DataSource.of(items), reading, saved.itemColumn(), notes);
-        offered = matched(named, offered).filter("id IS NOT NULL").drop("key", "match");
+        offered =
+            new KnownNames(offered).matched(named).filter("id IS NOT NULL").drop("key", "match");
         long count = offered.count();
         require(
             count > 0,
@@ -102,19 +110,23 @@ final class RecommendCommand extends ServingCommand {
     };
   }
 
-  private static Dataset<Row> matched(Dataset<Row> given, Dataset<Row> known) {
-    boolean keepsZeros =
-        !known
-            .groupBy(RatingsEncoder.normalized("name", false))
-            .count()
-            .filter("count > 1")
-            .isEmpty();
-    Column match = RatingsEncoder.normalized("name", keepsZeros);
-    return given
-        .toDF("name")
-        .groupBy(match.as("match"))
-        .agg(functions.min("name").as("key"))
-        .join(known.withColumn("match", match).hint("merge"), "match", "left");
+  /** Returns the users to recommend for, with their saved factors. */
+  private Dataset<Row> savedUsers(
+      SparkSession session,
+      ALSModel als,
+      SavedInteractions saved,
+      ReadOptions reading,
+      InputNotes notes) {
+    Dataset<Row> given =
+        data != null
+            ? InputLoader.users(session, DataSource.of(data), reading, saved.userColumn(), notes)
+            : users.isEmpty() ? null : session.createDataset(users, Encoders.STRING()).toDF();
+    Dataset<Row> known = saved.table(session, "users");
+    return TopLists.joined(
+        given == null
+            ? known.withColumnRenamed("name", "key")
+            : new KnownNames(known).matched(given),
+        als.userFactors());
   }
 
   private Dataset<Row> lists(

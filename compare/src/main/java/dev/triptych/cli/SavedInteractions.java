@@ -8,6 +8,8 @@ import dev.triptych.experiment.LoadedRatings;
 import dev.triptych.spark.model.TopLists;
 import dev.triptych.spark.table.InputSchema;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
@@ -20,15 +22,27 @@ import org.jspecify.annotations.Nullable;
  * they have {@code seen}, and items their {@code popularity}.
  *
  * @param userColumn its name in the training data, as for the item
+ * @param feedback null if an earlier release wrote the folder
  */
-record SavedInteractions(Location folder, String userColumn, String itemColumn) {
+record SavedInteractions(
+    Location folder, String userColumn, String itemColumn, @Nullable Feedback feedback) {
   private static final String FOLDER = "interactions";
   private static final String COLUMNS_FILE = "columns.json";
   private static final int VERSION = 1;
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  /**
+   * How further rows are read and solved.
+   *
+   * @param columns those of the user and the item, and of the values if they count
+   * @param implicitLambda null for explicit ratings
+   */
+  record Feedback(List<String> columns, @Nullable Double implicitLambda) {}
+
   /** Writes the tables, which all modes of a comparison share. */
-  static void writeOnce(LoadedRatings log, InputSchema schema, Location out) throws IOException {
+  static void writeOnce(
+      LoadedRatings log, @Nullable Double implicitLambda, InputSchema schema, Location out)
+      throws IOException {
     Location folder = out.resolve(FOLDER);
     if (folder.resolve(COLUMNS_FILE).exists()) {
       return;
@@ -43,6 +57,11 @@ record SavedInteractions(Location folder, String userColumn, String itemColumn) 
         .write()
         .mode(SaveMode.Overwrite)
         .parquet(folder.resolve("items").url());
+    List<String> columns =
+        new ArrayList<>(List.of(schema.features().get(0).name(), schema.features().get(1).name()));
+    if (log.usesValues()) {
+      columns.add(schema.label());
+    }
     // Last, because it marks the tables as complete.
     folder
         .resolve(COLUMNS_FILE)
@@ -51,6 +70,7 @@ record SavedInteractions(Location folder, String userColumn, String itemColumn) 
                     .put("version", VERSION)
                     .put("user", schema.hasHeader() ? schema.features().get(0).name() : "user")
                     .put("item", schema.hasHeader() ? schema.features().get(1).name() : "item")
+                    .putPOJO("feedback", new Feedback(columns, implicitLambda))
                     .toPrettyString()
                 + "\n");
   }
@@ -76,7 +96,10 @@ record SavedInteractions(Location folder, String userColumn, String itemColumn) 
         file,
         VERSION);
     return new SavedInteractions(
-        file.parent(), columns.get("user").asText(), columns.get("item").asText());
+        file.parent(),
+        columns.get("user").asText(),
+        columns.get("item").asText(),
+        JSON.convertValue(columns.get("feedback"), Feedback.class));
   }
 
   /** Returns the folder of a mode's factors; null stands for the only mode, or else sync. */

@@ -98,13 +98,34 @@ public final class LoadedRatings implements AutoCloseable {
   }
 
   private Dataset<Row> summed(RatingTable events) {
-    String total = feedback.hasValues() ? "sum(rating)" : "count(*)";
-    return events.rows(spark).groupBy("user", "item").agg(functions.expr(total).as("n"));
+    return summed(events.rows(spark), feedback.hasValues());
+  }
+
+  private static Dataset<Row> summed(Dataset<Row> events, boolean hasValues) {
+    return events
+        .groupBy("user", "item")
+        .agg(functions.expr(hasValues ? "sum(rating)" : "count(*)").as("n"));
+  }
+
+  /** Turns events into one damped rating for each pair. */
+  public static Dataset<Row> confidences(Dataset<Row> events, boolean hasValues) {
+    return summed(events, hasValues)
+        .filter("n > 0")
+        .selectExpr("user", "item", FeedbackPlan.DAMPED + " AS rating");
   }
 
   private RatingTable damped(RatingTable events) {
-    return RatingTable.read(
-        summed(events).filter("n > 0").selectExpr("user", "item", FeedbackPlan.DAMPED));
+    return RatingTable.read(confidences(events.rows(spark), feedback.hasValues()));
+  }
+
+  /** Returns false if each row is one event, whatever its value. */
+  public boolean usesValues() {
+    return !isImplicit() || feedback.hasValues();
+  }
+
+  /** Returns the penalty of a problem of implicit feedback, or null for ratings. */
+  public @Nullable Double implicitLambda(LoadedProblem problem) {
+    return isImplicit() ? (Double) Objects.requireNonNull(problem.grouped()).regParam() : null;
   }
 
   /** Reads the same split again for the solver that steps on single ratings. */

@@ -104,6 +104,22 @@ class InteractionLogIT {
         succeed("train --problem mf --data @log.csv --out @model --mode " + mode);
     succeed("recommend --model @model --out @top.csv");
 
+    Files.writeString(
+        folder.resolve("today.csv"),
+        "product,customer\n3,new\n0008,new\n13,new\n13,new\nother,lost\n");
+    succeed("recommend --model @model --history @today.csv --top 5 --out @new.csv");
+
+    assertThat(
+            read("new.csv").stream()
+                .filter(row -> row[0].equals("new"))
+                .map(row -> Integer.parseInt(row[1])))
+        .hasSize(5)
+        .allMatch(item -> item % 5 == 3 && item > 13);
+    assertThat(read("new.csv"))
+        .filteredOn(row -> row[0].equals("lost") && row[3].isEmpty())
+        .hasSize(5);
+    assertThat(run("recommend --model " + FIXTURE + " --history @today.csv --out @old.csv").err())
+        .contains("train it again");
     assertThat(train.out()).containsPattern("Left out: +2 rows");
     assertThat(train.out()).containsPattern("precision@10 0.1[5-8]\\d* \\(most popular 0.0[0-3]");
     List<String[]> lists = read("top.csv");
@@ -183,6 +199,16 @@ class InteractionLogIT {
         succeed("train --problem mf --data @old.csv --test @new.csv --out @model");
     CommandLineRun predict = succeed("predict --model @model --data @new.csv --out @scores.csv");
 
+    Files.write(
+        folder.resolve("today.csv"),
+        Stream.concat(Stream.of("user,item,rating"), IntStream.range(2380, 2399).mapToObj(rating))
+            .toList());
+    succeed("recommend --model @model --history @today.csv --out @top.csv");
+
+    assertThat(read("top.csv"))
+        .extracting(row -> row[0] + " " + row[1])
+        .containsExactly("u119 i19");
+    assertThat(Double.parseDouble(read("top.csv").get(0)[3])).isCloseTo(4.9, within(0.1));
     assertThat(train.out()).contains("1,800 examples");
     assertThat(predict.out()).contains("30 users in 600 rows, 1 item in 1 row");
     double rmse =

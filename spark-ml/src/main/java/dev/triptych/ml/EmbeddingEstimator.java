@@ -107,6 +107,12 @@ public abstract class EmbeddingEstimator<E, M extends EmbeddingModel<M>> extends
     return (int) getOrDefault(maxIter());
   }
 
+  /** The tolerance of L-BFGS, which a learner without factors uses; it is no param. */
+  @Override
+  public double getTol() {
+    return 1e-6;
+  }
+
   public IntParam maxIter() {
     return new IntParam(
         this, "maxIter", "maximum number of epochs (>= 1)", ParamValidators.gtEq(1));

@@ -69,7 +69,7 @@ class EmbeddingLearnerIT {
         .getDouble(0);
   }
 
-  private static List<String> entries(IncrementalLearner<EmbeddingClassificationModel> learner) {
+  static List<String> entries(IncrementalLearner<EmbeddingClassificationModel> learner) {
     return learner.model().embeddings().collectAsList().stream()
         .map(Row::toString)
         .sorted()
@@ -93,13 +93,18 @@ class EmbeddingLearnerIT {
   }
 
   private IncrementalLearner<EmbeddingClassificationModel> linear(int minCount) {
+    return linear(minCount, folder.toString());
+  }
+
+  private static IncrementalLearner<EmbeddingClassificationModel> linear(
+      int minCount, String folder) {
     SparkSessions.local();
     return new EmbeddingClassifier()
         .setIdCols("visitor")
         .setFactorSize(0)
         .setMinCount(minCount)
         .setMode("sync")
-        .incremental(folder.toString());
+        .incremental(folder);
   }
 
   @ParameterizedTest
@@ -215,5 +220,27 @@ class EmbeddingLearnerIT {
     assertThatThrownBy(() -> learner.update(visitors("w"), 3))
         .hasMessageContaining("expected 2 IDs, got 0");
     assertThatThrownBy(learner::model).hasMessageContaining("expected 2 IDs, got 0");
+  }
+
+  @Test
+  void aStoredFolderContinues() throws IOException {
+    SparkSessions.local();
+    FileUtils.copyDirectory(
+        new File("src/test/resources/checkpoints/learner-3-ids"), folder.toFile());
+    IncrementalLearner<EmbeddingClassificationModel> learner =
+        IncrementalLearner.load(folder.toString());
+    assertThat(learner.model().embeddings().where("id = 'a'").first().<Float>getAs("weight"))
+        .isEqualTo(-0.37035859f);
+
+    learner.update(visitors("c"), 2);
+    assertThat(counts(learner)).containsExactlyInAnyOrder("a 2", "c 2");
+    learner.update(visitors("c"), 3);
+    assertThat(counts(learner)).containsExactly("c 3");
+  }
+
+  /** Writes that fixture into a folder. */
+  public static void main(String[] args) {
+    linear(2, args[0]).setExpireAfter(2).update(visitors("a", "a", "b", "c"), 1);
+    System.exit(0);
   }
 }

@@ -187,6 +187,29 @@ public record RatingsEncoder(ReadOptions reading, ColumnOptions columns, InputNo
     return withIds(column, raw.rows()).select(column.input());
   }
 
+  /**
+   * Returns {@code user} and {@code item} as they are written, and {@code rating}.
+   *
+   * @param names of these columns; without the last, each row has the rating 1
+   */
+  public Dataset<Row> history(RawTable raw, List<String> names) {
+    List<Integer> found = names.stream().map(raw::indexOf).toList();
+    raw.check(
+        !found.contains(-1),
+        "expected the columns %s as in the training data, got %s",
+        InputNotes.list(names),
+        raw.shownNames());
+    Checked history =
+        checked(
+            RatingColumns.profiled(raw, reading, found::contains),
+            found.size() > 2 ? found.get(2) : -1,
+            found.subList(0, 2));
+    return history.rows.select(
+        functions.col(history.ids.get(0).input()).as("user"),
+        functions.col(history.ids.get(1).input()).as("item"),
+        history.label.as("rating"));
+  }
+
   /** Spells the IDs of a column so that 7 and 7.0 are equal, and 007 too unless zeros count. */
   public static Column normalized(String column, boolean keepsZeros) {
     return functions.expr(CategoryReader.sql(column, new Cells(List.of()), rule(keepsZeros)));
