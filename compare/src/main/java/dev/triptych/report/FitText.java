@@ -43,7 +43,14 @@ record FitText(RunsFile file, WholeFits ranking) {
     }
     Candidate next = runnerUp();
     if (next == null) {
-      return start + ".";
+      List<String> worse =
+          ranking.finished().stream()
+              .filter(each -> !each.isBaseline() && !each.equals(advised))
+              .map(Candidate::label)
+              .toList();
+      return worse.isEmpty()
+          ? start + "."
+          : "%s, and the held-out quality of %s was lower.".formatted(start, Words.and(worse));
     }
     if (!WholeFits.beats(advised, next)) {
       return start + ", and no fit of that quality was clearly faster.";

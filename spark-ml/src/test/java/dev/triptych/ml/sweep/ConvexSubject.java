@@ -54,6 +54,7 @@ enum ConvexSubject {
     double sign = 2 * label - 1;
     double mean = Math.exp(score);
     double root = Math.sqrt(mean);
+    double ratio = label > 0 ? label / root : 0; // The mean of a far row can underflow.
     double slack = 1 - sign * score;
     double length = Math.hypot(slack, smoothing);
     double miss = 1 / (1 + Math.exp(sign * score));
@@ -75,9 +76,7 @@ enum ConvexSubject {
           new double[] {label / mean - 1 + score - Math.log(label), 1 - label / mean, label / mean};
       case TWEEDIE ->
           new double[] {
-            2 * (root + label / root - 2 * Math.sqrt(label)),
-            root - label / root,
-            (root + label / root) / 2
+            2 * (root + ratio - 2 * Math.sqrt(label)), root - ratio, (root + ratio) / 2
           };
     };
   }
