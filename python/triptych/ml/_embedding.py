@@ -126,7 +126,7 @@ class EmbeddingEstimator(ModeParams, Incremental, _Unnamed, EmbeddingColumns, Ha
     """Fits a factorization machine on ID columns, in mode async by default."""
 
     _MODEL: type[EmbeddingModel]
-    _PLANNED = (*ModeParams._PLANNED, "maxIter", "regParam")
+    _PLANNED = (*ModeParams._PLANNED, "regParam")
 
     factorSize: Param[int] = Param(
         Params._dummy(), "factorSize", "factors of each ID; 0 for a linear model", TypeConverters.toInt

@@ -27,7 +27,8 @@ class ModeParams(DeclaredParams, metaclass=JavaNamed):
 
     # The plan chooses these unless they are set, so a default serves only the getter. As in DefaultValues.java.
     _PLANNED: tuple[str, ...] = tuple(
-        "tol stepSize epochs batchSize schedule optimizer syncAlgorithm numServers topology gossipAlgorithm".split()
+        "maxIter tol stepSize epochs batchSize schedule optimizer syncAlgorithm numServers topology "
+        "gossipAlgorithm".split()
     )
 
     def __init__(self, **params: Any) -> None:

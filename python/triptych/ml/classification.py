@@ -31,7 +31,7 @@ class FMClassifier(ModeParams, Incremental, InitialModel, _mllib.FMClassifier):
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.FMClassificationModel
-    _PLANNED = (*ModeParams._PLANNED, "maxIter", "regParam")
+    _PLANNED = (*ModeParams._PLANNED, "regParam")
 
 
 class MultilayerPerceptronClassifier(ModeParams, InitialModel, _mllib.MultilayerPerceptronClassifier):
@@ -39,7 +39,6 @@ class MultilayerPerceptronClassifier(ModeParams, InitialModel, _mllib.Multilayer
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.MultilayerPerceptronClassificationModel
-    _PLANNED = (*ModeParams._PLANNED, "maxIter")
 
 
 class EmbeddingClassificationModel(_embedding.EmbeddingModel, _embedding.ClassColumns):

@@ -14,7 +14,6 @@ class Word2Vec(ModeParams, _mllib.Word2Vec):
     """Skip-gram embeddings of words or items; ``fit`` returns PySpark's own model."""
 
     __module__ = _JAVA_PACKAGE
-    _PLANNED = (*ModeParams._PLANNED, "maxIter")
 
 
 inherit_names(__name__)

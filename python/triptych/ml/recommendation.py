@@ -22,7 +22,7 @@ class ALS(ModeParams, Incremental, InitialModel, _mllib.ALS):
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.ALSModel
-    _PLANNED = (*ModeParams._PLANNED, "maxIter", "regParam")
+    _PLANNED = (*ModeParams._PLANNED, "regParam")
 
     biases = _param("biases", TypeConverters.toBoolean, "whether users and items have biases")
 

@@ -24,7 +24,7 @@ class FMRegressor(ModeParams, Incremental, InitialModel, _mllib.FMRegressor):
 
     __module__ = _JAVA_PACKAGE
     _MODEL = _mllib.FMRegressionModel
-    _PLANNED = (*ModeParams._PLANNED, "maxIter", "regParam")
+    _PLANNED = (*ModeParams._PLANNED, "regParam")
 
 
 class GeneralizedLinearRegression(ModeParams, Incremental, _mllib.GeneralizedLinearRegression):

@@ -21,7 +21,7 @@ final class TableOptions {
       names = "--positive-class",
       paramLabel = "VALUE",
       description =
-          "Positive label of a binary problem (default: the larger value, or the last word alphabetically).")
+          "Positive label of a binary problem (default: the one that is no negation, or else the larger or alphabetically last one).")
   @Nullable String positiveClass;
 
   @Option(

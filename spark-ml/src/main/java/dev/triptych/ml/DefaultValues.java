@@ -26,6 +26,7 @@ final class DefaultValues extends AbstractMap<Param<Object>, Object> implements 
   /** Planned in every estimator. MLlib, or an estimator that was saved, may give them a default. */
   private static final List<String> PLANNED =
       List.of(
+          "maxIter",
           "tol",
           "stepSize",
           "epochs",

@@ -48,7 +48,7 @@ public abstract class EmbeddingEstimator<E, M extends EmbeddingModel<M>> extends
 
   protected EmbeddingEstimator(String uid) {
     this.uid = uid;
-    ModeParams.setDefaults(this, "maxIter", "regParam");
+    ModeParams.setDefaults(this, "regParam");
     new EmbeddingSchema(this).setDefaults();
     setDefault(mode(), ConfiguredDefaults.current().mode("async"));
     setDefault(factorSize(), 8);

@@ -12,6 +12,7 @@ import dev.triptych.core.family.fm.FactorizationMachine;
 import dev.triptych.core.incremental.BatchIds;
 import dev.triptych.core.incremental.BatchProblem;
 import dev.triptych.core.incremental.FeatureRows;
+import dev.triptych.core.incremental.IncrementalPlan;
 import dev.triptych.core.incremental.Totals;
 import dev.triptych.core.model.LinearModel;
 import dev.triptych.core.model.Model;
@@ -70,20 +71,22 @@ final class IdBatch implements LearnerBatch {
     boolean isPenaltySet = params.isSet(params.regParam());
     Incremental.Learnable.refuse(
         isPenaltySet && params.getFactorSize() == 0, "regParam without factors");
-    Model model =
-        params.getFactorSize() == 0
-            ? new LinearModel(params.loss(), 1, true)
-            : new FactorizationMachine(
-                params.loss(), 1, params.getFactorSize(), EmbeddingFit.INITIAL_SCALE);
     return new Incremental.Learnable(
         (batch, folder) -> new IdBatch(params, batch, folder),
-        numClasses -> model,
+        numClasses -> kind(params),
         new BatchProblem.Penalty(
             labels -> new Regularizer(0, 0),
             false,
             isPenaltySet ? labels -> params.weightDecay(labels.unit()) : null),
         (trained, weights, keys, folder) -> params.model(embeddings(folder, trained, weights)),
         null);
+  }
+
+  private static Model kind(EmbeddingEstimator<?, ?> params) {
+    return params.getFactorSize() == 0
+        ? new LinearModel(params.loss(), 1, true)
+        : new FactorizationMachine(
+            params.loss(), 1, params.getFactorSize(), EmbeddingFit.INITIAL_SCALE);
   }
 
   private IdInput input() {
@@ -103,7 +106,12 @@ final class IdBatch implements LearnerBatch {
 
   private Encoded encoded() {
     if (encoded == null) {
-      FeatureScaling scaling = before == null ? input().standardizing() : before.scaling();
+      FeatureScaling scaling =
+          before == null
+              ? input()
+                  .standardizing(
+                      IncrementalPlan.centered(kind(params), input().seen().features(), OPEN_ENDED))
+              : before.scaling();
       requireColumns(scaling);
       String checksum = BadBatch.checksum(input().hashed());
       IdMap counts = input().counts();

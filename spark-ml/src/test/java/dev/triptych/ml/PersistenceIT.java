@@ -73,8 +73,8 @@ class PersistenceIT {
         .doesNotContain("regParam", "maxIter", "epochs", "topology", "gossipAlgorithm");
     assertThat(released.getTol()).isEqualTo(1e-6);
     assertThat(released.extractParamMap().toString())
-        .contains("maxIter: 100")
-        .doesNotContain("tol:", "epochs", "topology", "gossipAlgorithm");
+        .contains("fitIntercept: true")
+        .doesNotContain("maxIter", "tol:", "epochs", "topology", "gossipAlgorithm");
   }
 
   @Test

@@ -88,8 +88,9 @@ final class QuasiNewton implements Algorithm {
     double[] weights = start;
     long updates = updatesBefore;
     long localPasses = plan.localStart() == null ? 0 : plan.localStart().numPasses();
-    long last = Math.max(updates, localPasses + plan.settings().stop().maxIterations());
-    int extra = plan.settings().stop().extraIterations();
+    long usual = localPasses + plan.settings().stop().maxIterations();
+    long last = Math.max(updates, usual);
+    int extra = (int) Math.max(0, plan.settings().stop().extraIterations() - (last - usual));
     double value = Double.NaN;
     List<LbfgsStage> stages = LbfgsStage.of(plan, updatesBefore);
     StopReason reason = null;
@@ -114,7 +115,9 @@ final class QuasiNewton implements Algorithm {
       extra -= beyond;
       if (minimum.ending() == Minimum.Ending.NOT_FINITE) {
         reason = StopReason.DIVERGED;
-      } else if (!stage.continuesAfter(minimum) || updates >= last || k == stages.size() - 1) {
+      } else if (!stage.continuesAfter(minimum)
+          || updates >= last + extra
+          || k == stages.size() - 1) {
         reason = stopped == null ? StopReason.COMPLETED : stopped;
       }
     }

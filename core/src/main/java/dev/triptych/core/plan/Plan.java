@@ -81,6 +81,15 @@ public record Plan(
     return steps.outer().local().sendsChanges() && family().has(ModelFamily.Trait.CONVEX);
   }
 
+  /**
+   * Returns true if the refinement starts anew after mini-batches have diverged. With planned
+   * steps, one far row and an exponential link can cause that, and the user has no step size to
+   * lower.
+   */
+  public boolean refinesAfterDivergence() {
+    return finish.refinement().value() && request().steps().stepSize() == null;
+  }
+
   /** Returns the replicas, or without them the workers. */
   public int numTrainers() {
     return steps.count();

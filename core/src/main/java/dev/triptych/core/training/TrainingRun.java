@@ -128,6 +128,14 @@ public record TrainingRun(
         : new TrainingRun(description, reason, null, weights, trace, totals, participants);
   }
 
+  /**
+   * Returns a diverged run as a complete one that has only its first trace point, and no weights.
+   */
+  public TrainingRun discarded() {
+    return new TrainingRun(
+        description, StopReason.COMPLETED, null, null, trace.subList(0, 1), totals, participants);
+  }
+
   /** Returns the same run with one setting added or replaced. */
   public TrainingRun withSetting(String name, String value) {
     Map<String, String> settings = new LinkedHashMap<>(settings());

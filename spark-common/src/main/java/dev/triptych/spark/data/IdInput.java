@@ -13,7 +13,6 @@ import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -52,16 +51,12 @@ public final class IdInput implements AutoCloseable {
     return seen;
   }
 
-  /** Gives each numeric feature about the size of an ID, and centers those that most rows have. */
-  public FeatureScaling standardizing() {
+  /** Gives each numeric feature about the size of an ID, and centers these ones. */
+  public FeatureScaling standardizing(int[] centered) {
     FeatureStatistics features = seen.features();
     FeatureScaling units = FeatureScaling.withoutUnits(features, j -> true);
     double[] factors = new double[features.numFeatures()];
     Arrays.setAll(factors, j -> units == null ? 1 : units.factorOf(j));
-    int[] centered =
-        IntStream.range(0, factors.length)
-            .filter(j -> 2 * features.numNonZeros(j) > features.numRows())
-            .toArray();
     double[] means =
         Arrays.stream(centered)
             .mapToDouble(j -> FeatureStatistics.rounded(1 / factors[j], features.mean(j)))

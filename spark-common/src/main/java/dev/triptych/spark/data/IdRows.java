@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -50,7 +51,12 @@ public final class IdRows implements AutoCloseable {
         Caching.orRelease(
             this::close, () -> new IdDictionary(input.chunks, seen, reader.columns(), minCount));
     releases.add(dictionary::close);
-    scaling = input.standardizing();
+    FeatureStatistics features = seen.features();
+    scaling =
+        input.standardizing(
+            IntStream.range(0, features.numFeatures())
+                .filter(j -> 2 * features.numNonZeros(j) > features.numRows())
+                .toArray());
     double deviation = Math.sqrt(seen.labels().variance(0));
     double mean = seen.labels().mean(0);
     labelShift =

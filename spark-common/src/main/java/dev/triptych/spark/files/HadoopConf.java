@@ -1,5 +1,6 @@
 package dev.triptych.spark.files;
 
+import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.spark.SparkContext;
 import org.apache.spark.sql.classic.SparkSession;
@@ -24,7 +25,12 @@ public final class HadoopConf {
 
   /** Makes the session's own writers, such as those of Parquet and models, honor the umask. */
   public static void applyUmask(org.apache.spark.sql.SparkSession session) {
-    UmaskFileSystem.settings(session.sessionState().newHadoopConf()).forEach(session.conf()::set);
+    umaskOptions(session).forEach(session.conf()::set);
+  }
+
+  /** Returns the options with which one writer honors the umask. */
+  public static Map<String, String> umaskOptions(org.apache.spark.sql.SparkSession session) {
+    return UmaskFileSystem.settings(session.sessionState().newHadoopConf());
   }
 
   /** Returns a copy with which local files get this process's umask, also in tasks. */

@@ -7,6 +7,7 @@ import dev.triptych.core.data.IdMap;
 import dev.triptych.core.family.fm.EmbeddingTable;
 import dev.triptych.core.incremental.IdEntries;
 import dev.triptych.spark.cluster.Collect;
+import dev.triptych.spark.files.HadoopConf;
 import dev.triptych.spark.rdd.ExecutorValue;
 import dev.triptych.spark.rdd.GroupedRdd;
 import dev.triptych.spark.read.InternalRows;
@@ -24,6 +25,7 @@ import org.apache.spark.sql.catalyst.InternalRow;
 import org.apache.spark.sql.catalyst.expressions.GenericInternalRow;
 import org.apache.spark.sql.types.StructType;
 import org.apache.spark.unsafe.types.UTF8String;
+import org.apache.spark.util.LongAccumulator;
 import org.jspecify.annotations.Nullable;
 import scala.Tuple2;
 
@@ -118,6 +120,7 @@ public record EntryTable(SparkSession spark, @Nullable Path folder, Size size) {
    */
   public Size writeWith(IdEntries changed, long oldestBatch, Path target) {
     int count = changed.counts().size();
+    LongAccumulator numWritten = spark.sparkContext().longAccumulator();
     try (ExecutorValue<IdEntries> shared =
         new ExecutorValue<>(spark.sparkContext(), changed, count)) {
       JavaRDD<InternalRow> others =
@@ -130,13 +133,27 @@ public record EntryTable(SparkSession spark, @Nullable Path folder, Size size) {
                   .parallelize(List.<Integer>of(), numTasks),
               (task, none) -> rowsOf(shared.get(), task * ENTRIES_PER_TASK));
       JavaRDD<InternalRow> all =
-          others.union(own).filter(row -> row.getLong(LAST_SEEN) >= oldestBatch);
+          others
+              .union(own)
+              .filter(row -> row.getLong(LAST_SEEN) >= oldestBatch)
+              .map(
+                  row -> {
+                    numWritten.add(1);
+                    return row;
+                  });
       InternalRows.toTable(spark, all, SCHEMA)
           .write()
+          .options(HadoopConf.umaskOptions(spark))
           .option("parquet.enable.dictionary", false)
           .parquet(target.toString());
     }
-    return new EntryTable(spark, target, size).measure();
+    Size found = new EntryTable(spark, target, size).measure();
+    require(
+        found.numIds == numWritten.sum(),
+        "expected a folder that the driver and all executors share, but it has %,d of the %,d IDs that they wrote; use a URL such as hdfs:///... or a shared mount",
+        found.numIds,
+        numWritten.sum());
+    return found;
   }
 
   private static Iterator<InternalRow> rowsOf(IdEntries entries, int first) {

@@ -41,7 +41,7 @@ public class FMClassifier extends org.apache.spark.ml.classification.FMClassifie
 
   public FMClassifier(String uid) {
     super(uid);
-    ModeParams.setDefaults(this, "maxIter", "regParam");
+    ModeParams.setDefaults(this, "regParam");
   }
 
   @Override

@@ -49,7 +49,7 @@ public class MultilayerPerceptronClassifier
 
   public MultilayerPerceptronClassifier(String uid) {
     super(uid);
-    ModeParams.setDefaults(this, "maxIter");
+    ModeParams.setDefaults(this);
   }
 
   @Override

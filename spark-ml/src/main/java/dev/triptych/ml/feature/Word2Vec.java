@@ -42,7 +42,7 @@ public class Word2Vec extends Estimator<Word2VecModel>
 
   public Word2Vec(String uid) {
     mllib = new org.apache.spark.ml.feature.Word2Vec(uid);
-    ModeParams.setDefaults(this, "maxIter");
+    ModeParams.setDefaults(this);
     mllib.copyValues(this, ParamMap.empty());
   }
 

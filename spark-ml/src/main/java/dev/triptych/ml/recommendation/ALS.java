@@ -51,7 +51,7 @@ public class ALS extends org.apache.spark.ml.recommendation.ALS
 
   public ALS(String uid) {
     super(uid);
-    ModeParams.setDefaults(this, "maxIter", "regParam");
+    ModeParams.setDefaults(this, "regParam");
   }
 
   @Override

@@ -41,7 +41,7 @@ public class FMRegressor extends org.apache.spark.ml.regression.FMRegressor
 
   public FMRegressor(String uid) {
     super(uid);
-    ModeParams.setDefaults(this, "maxIter", "regParam");
+    ModeParams.setDefaults(this, "regParam");
   }
 
   @Override

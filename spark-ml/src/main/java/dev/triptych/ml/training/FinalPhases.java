@@ -60,7 +60,9 @@ record FinalPhases(
     TrainingRun run = validated == null ? main : validated.annotate(main);
     boolean isLbfgs = plan().lbfgs() != null;
     if (run.stopReason() == StopReason.DIVERGED) {
-      return run;
+      return plan().refinesAfterDivergence() && !run.trace().isEmpty()
+          ? refine(backAtStart(run))
+          : run;
     } else if (run.stopReason() == StopReason.TARGET_REACHED
         && settings.target() != null
         && run.weights() != null) {
@@ -77,6 +79,15 @@ record FinalPhases(
     }
     check(result, isLbfgs);
     return finish(result);
+  }
+
+  private TrainingRun backAtStart(TrainingRun diverged) {
+    double[] start =
+        objective().initialWeights(settings.seed()).toArray(objective().model().numParameters());
+    double epochs = diverged.last().epochs() - diverged.trace().get(0).epochs();
+    return planned
+        .append(diverged.discarded(), Phase.BEST_WEIGHTS, start, new Progress(1, 0, epochs, 0))
+        .withSetting("discarded", "the mini-batches, which diverged");
   }
 
   /** Continues a refinement from its checkpoint, which has no trace of the main run. */

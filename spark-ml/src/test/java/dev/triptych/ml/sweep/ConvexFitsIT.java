@@ -69,7 +69,7 @@ class ConvexFitsIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"16, gossip", "41, async"})
+  @CsvSource({"16, gossip", "41, async", "1181, async"}) // Mini-batches diverge on the last.
   void gammaAndTweedieModelsReachTheirMinimumWithoutSyncMode(long seed, String mode) {
     assertThat(ConvexTrial.draw(seed).gap(mode)).isLessThan(1e-4);
   }
