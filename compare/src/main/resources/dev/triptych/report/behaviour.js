@@ -120,9 +120,12 @@ const shardsTable = (i) => {
   return { columns, rows: series[i].run.shards.map((each) => columns.map((column) => each[column])) };
 };
 
+/** A smaller distance is rounding, and ECharts would round its ticks to 0. */
+const hasDistance = (point) => point.consensusDistance > 1e-10;
+
 function consensusOption(indices) {
   const t = theme();
-  const points = (i) => series[i].run.trace.filter((point) => point.consensusDistance > 0).map((point) => [point.epochs, point.consensusDistance]);
+  const points = (i) => series[i].run.trace.filter(hasDistance).map((point) => [point.epochs, point.consensusDistance]);
   const distances = indices.flatMap((i) => points(i).map(([, y]) => y));
   return {
     animation: false,
@@ -276,7 +279,7 @@ function drawBehaviour() {
   for (const i of having((run) => (run.shards || []).length > 1)) {
     small("shards" + i, { title: "Shard load: " + labels[i], note: shardsNote(i), option: () => shardsOption(i), table: () => shardsTable(i) });
   }
-  const gossiped = having((run) => run.trace.some((point) => point.consensusDistance > 0));
+  const gossiped = having((run) => run.trace.some(hasDistance));
   if (gossiped.length > 0) {
     small("consensus", { title: "Consensus distance", note: "How far the nodes' weights are from their mean: √((1/N) Σ ‖wᵢ − w̄‖²).", option: () => consensusOption(gossiped), table: () => consensusTable(gossiped) });
   }

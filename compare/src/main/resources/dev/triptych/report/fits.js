@@ -76,7 +76,7 @@ function drawFits() {
   chart("fit-curves", byId("fits"), {
     title: "Convergence of each fit",
     conditions: "",
-    note: entries.filter((entry) => !iterative.includes(entry)).map((entry) => entry.label + (runs[entry.run].trace.length > 1 ? " was fitted to other rows." : " records no curve.")).join(" "),
+    note: entries.filter((entry) => !iterative.includes(entry)).map((entry) => entry.label + (runs[entry.run].trace.length > 1 ? " is left out, because it was trained or validated on other rows." : " records no curve.")).join(" "),
     option: () => fitCurvesOption(iterative),
     phases: extraPhases(iterative.map((entry) => runs[entry.run])).filter((phase) => phase === "refinement"),
     table: () => ({ columns: ["run", "seconds", "epochs", "objective", "validationLoss"], rows: iterative.flatMap((entry) => runs[entry.run].trace.map((point) => [entry.label, point.seconds, point.epochs, point.objective, point.validationLoss])) }),

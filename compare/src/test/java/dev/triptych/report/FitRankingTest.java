@@ -156,6 +156,20 @@ class FitRankingTest {
   }
 
   @Test
+  void aVerdictWithoutARivalOfItsQualitySaysSo() {
+    WholeFits ranking =
+        new WholeFits(
+            List.of(candidate("given", "9 2", loss(1, 0)), candidate("rival", "3", loss(2, 0))),
+            null);
+
+    assertThat(
+            new FitText(HandMade.file(null, null, HandMade.run("sync", 1, 1, 0.5)), ranking)
+                .headline())
+        .isEqualTo(
+            "Use given: its whole fit took 2 s, and the held-out quality of rival was lower.");
+  }
+
+  @Test
   void aSlowHostIsTheReasonOnlyIfTheLoserGaveItAnEqualShare() {
     String evidence = "executor 1 on h1 read the input at 20% of the usual speed";
     List<Decision> fewer = List.of(new Decision("Slow hosts", "fewer rows there", evidence));
