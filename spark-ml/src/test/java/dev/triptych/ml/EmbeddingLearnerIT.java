@@ -230,7 +230,7 @@ class EmbeddingLearnerIT {
     IncrementalLearner<EmbeddingClassificationModel> learner =
         IncrementalLearner.load(folder.toString());
     assertThat(learner.model().embeddings().where("id = 'a'").first().<Float>getAs("weight"))
-        .isEqualTo(-0.37035859f);
+        .isEqualTo(-0.3703586f);
 
     learner.update(visitors("c"), 2);
     assertThat(counts(learner)).containsExactlyInAnyOrder("a 2", "c 2");

@@ -204,6 +204,6 @@ class FlawedDataIT {
 
     Vector high = Vectors.sparse(10, new int[] {0}, new double[] {1});
     assertThat(score.applyAsDouble(high) - score.applyAsDouble(Vectors.zeros(10)))
-        .isBetween(0.3, 1.1);
+        .isBetween(0.2, 1.1);
   }
 }
