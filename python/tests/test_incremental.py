@@ -22,7 +22,7 @@ def test_the_documented_programs_run(spark, tmp_path):
     daily, streamed = (IncrementalLearner.load(tmp_path / name).history().collect() for name in ("daily", "streamed"))
     assert [row.batchId for row in daily] == [20261201, 20261202, 20261203]
     assert [row.rows for row in streamed] == [2000, 2000]
-    assert max(daily[1].loss, daily[2].loss) < 0.54  # A constant has 0.56.
+    assert max(daily[1].loss, daily[2].loss) < 0.6  # A constant has 0.69.
     assert type(names["model"]) is LogisticRegressionModel
 
 
