@@ -14,7 +14,7 @@ public final class RowTile {
 
   private final Sparse byRow = new Sparse();
   private final Sparse byFeature = new Sparse();
-  private final FloatMatrix rounded = new FloatMatrix();
+  private final FloatMatrix dense = new FloatMatrix();
   private int numRows;
   private int numFeatures;
 
@@ -45,10 +45,10 @@ public final class RowTile {
       return end;
     }
 
-    void addProduct(int count, FloatMatrix matrix, int width, double[] into) {
+    void addProduct(int count, FloatMatrix matrix, FloatMatrix into) {
       for (int i = 0; i < count; i++) {
         if (starts[i] < starts[i + 1]) {
-          matrix.addCombination(indices, values, starts[i], starts[i + 1], into, i * width);
+          matrix.addCombination(indices, values, starts[i], starts[i + 1], into, i);
         }
       }
     }
@@ -116,15 +116,31 @@ public final class RowTile {
   }
 
   /** Like {@link #addProducts}, in single precision. */
-  public void addRoundedProducts(FloatMatrix matrix, int width, double[] into) {
-    byRow.addProduct(numRows, matrix, width, into);
+  public void addRoundedProducts(FloatMatrix matrix, FloatMatrix into) {
+    if (!isMostlyStored()) {
+      byRow.addProduct(numRows, matrix, into);
+      return;
+    }
+    dense.clear(numRows, numFeatures);
+    for (int i = 0; i < numRows; i++) {
+      dense.scatter(i, byRow.indices, byRow.values, byRow.starts[i], byRow.starts[i + 1]);
+    }
+    into.addProduct(dense, matrix);
   }
 
-  /** Like {@link #addOuter}, in single precision. */
-  public void addRoundedOuter(double[] factors, int width, double[] target) {
-    transpose();
-    rounded.set(factors, numRows, width);
-    byFeature.addProduct(numFeatures, rounded, width, target);
+  /** Like {@link #addOuter}, in single precision and after {@link #addRoundedProducts}. */
+  public void addRoundedOuter(FloatMatrix factors, FloatMatrix target) {
+    if (isMostlyStored()) {
+      target.addTransposedProduct(dense, factors);
+    } else {
+      transpose();
+      byFeature.addProduct(numFeatures, factors, target);
+    }
+  }
+
+  /** A dense product reuses what it loads, and takes under half the time per entry. */
+  private boolean isMostlyStored() {
+    return 2L * byRow.starts[numRows] > (long) numRows * numFeatures;
   }
 
   private void transpose() {

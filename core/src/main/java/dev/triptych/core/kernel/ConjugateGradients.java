@@ -76,7 +76,8 @@ public final class ConjugateGradients {
 
   /** Rotates a range of rows. Disjoint ranges can be rotated concurrently. */
   public void rotate(double[] matrix, int from, int to) {
-    FloatMatrix rotation = eigenvectors.transposed();
+    FloatMatrix rotation = new FloatMatrix();
+    rotation.setTransposed(eigenvectors);
     double[] before = new double[size];
     float[] after = rotated.newRow();
     for (int row = from; row < to; row++) {

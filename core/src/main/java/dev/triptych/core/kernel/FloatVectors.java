@@ -10,8 +10,8 @@ import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorSpecies;
 
 /**
- * The vectorized loops of {@link FloatMatrix} and {@link RoundedProduct}, and the vectors of all
- * float32 loops; loaded only where the Vector API is.
+ * The vectorized loops of {@link FloatMatrix}, and the vectors of all float32 loops; loaded only
+ * where the Vector API is.
  *
  * <p>Call methods only on a vector whose class the JIT compiler knows: the result of an operation,
  * {@link #load}, {@link #splat} or {@link #exact}. Otherwise it relies on type profiles that both
@@ -34,8 +34,6 @@ final class FloatVectors {
   private static final Class<? extends FloatVector> WIDE_TYPE =
       WIDE.vectorType().asSubclass(FloatVector.class);
   private static final int WIDE_LANES = WIDE.length();
-
-  static final int TILE_COLUMNS = 2 * WIDE_LANES;
 
   private static final Class<? extends FloatVector> TYPE =
       S.vectorType().asSubclass(FloatVector.class);
@@ -102,17 +100,18 @@ final class FloatVectors {
     }
   }
 
-  /** Sets the sums, which are as long as a row of the matrix, keeping them in registers. */
-  static void combine(int[] rows, double[] x, int from, int to, float[] matrix, float[] sums) {
+  /** Adds to the sums from {@code at} on, which are as long as a row, keeping them in registers. */
+  static void combine(
+      int[] rows, double[] x, int from, int to, float[] matrix, int stride, float[] sums, int at) {
     int p = 0;
-    for (; p <= sums.length - 8 * WIDE_LANES; p += 8 * WIDE_LANES) {
-      eight(rows, x, from, to, matrix, p, sums);
+    for (; p <= stride - 8 * WIDE_LANES; p += 8 * WIDE_LANES) {
+      eight(rows, x, from, to, matrix, stride, p, sums, at + p);
     }
-    for (; p <= sums.length - 4 * WIDE_LANES; p += 4 * WIDE_LANES) {
-      four(rows, x, from, to, matrix, p, sums);
+    for (; p <= stride - 4 * WIDE_LANES; p += 4 * WIDE_LANES) {
+      four(rows, x, from, to, matrix, stride, p, sums, at + p);
     }
-    for (; p < sums.length; p += WIDE_LANES) {
-      one(rows, x, from, to, matrix, p, sums);
+    for (; p < stride; p += WIDE_LANES) {
+      one(rows, x, from, to, matrix, stride, p, sums, at + p);
     }
   }
 
@@ -121,18 +120,26 @@ final class FloatVectors {
   }
 
   private static void eight(
-      int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
-    FloatVector s0 = zero(WIDE);
-    FloatVector s1 = zero(WIDE);
-    FloatVector s2 = zero(WIDE);
-    FloatVector s3 = zero(WIDE);
-    FloatVector s4 = zero(WIDE);
-    FloatVector s5 = zero(WIDE);
-    FloatVector s6 = zero(WIDE);
-    FloatVector s7 = zero(WIDE);
+      int[] rows,
+      double[] x,
+      int from,
+      int to,
+      float[] matrix,
+      int stride,
+      int p,
+      float[] sums,
+      int first) {
+    FloatVector s0 = fromArray(WIDE, sums, first);
+    FloatVector s1 = fromArray(WIDE, sums, first + WIDE_LANES);
+    FloatVector s2 = fromArray(WIDE, sums, first + 2 * WIDE_LANES);
+    FloatVector s3 = fromArray(WIDE, sums, first + 3 * WIDE_LANES);
+    FloatVector s4 = fromArray(WIDE, sums, first + 4 * WIDE_LANES);
+    FloatVector s5 = fromArray(WIDE, sums, first + 5 * WIDE_LANES);
+    FloatVector s6 = fromArray(WIDE, sums, first + 6 * WIDE_LANES);
+    FloatVector s7 = fromArray(WIDE, sums, first + 7 * WIDE_LANES);
     for (int k = from; k < to; k++) {
       FloatVector factor = wide(broadcast(WIDE, (float) x[k]));
-      int at = rows[k] * sums.length + p;
+      int at = rows[k] * stride + p;
       s7 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 7 * WIDE_LANES), s7);
       s6 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 6 * WIDE_LANES), s6);
       s5 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 5 * WIDE_LANES), s5);
@@ -142,81 +149,125 @@ final class FloatVectors {
       s1 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + WIDE_LANES), s1);
       s0 = factor.lanewise(FMA, fromArray(WIDE, matrix, at), s0);
     }
-    wide(s0).intoArray(sums, p);
-    wide(s1).intoArray(sums, p + WIDE_LANES);
-    wide(s2).intoArray(sums, p + 2 * WIDE_LANES);
-    wide(s3).intoArray(sums, p + 3 * WIDE_LANES);
-    wide(s4).intoArray(sums, p + 4 * WIDE_LANES);
-    wide(s5).intoArray(sums, p + 5 * WIDE_LANES);
-    wide(s6).intoArray(sums, p + 6 * WIDE_LANES);
-    wide(s7).intoArray(sums, p + 7 * WIDE_LANES);
+    wide(s0).intoArray(sums, first);
+    wide(s1).intoArray(sums, first + WIDE_LANES);
+    wide(s2).intoArray(sums, first + 2 * WIDE_LANES);
+    wide(s3).intoArray(sums, first + 3 * WIDE_LANES);
+    wide(s4).intoArray(sums, first + 4 * WIDE_LANES);
+    wide(s5).intoArray(sums, first + 5 * WIDE_LANES);
+    wide(s6).intoArray(sums, first + 6 * WIDE_LANES);
+    wide(s7).intoArray(sums, first + 7 * WIDE_LANES);
   }
 
   private static void four(
-      int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
-    FloatVector s0 = zero(WIDE);
-    FloatVector s1 = zero(WIDE);
-    FloatVector s2 = zero(WIDE);
-    FloatVector s3 = zero(WIDE);
+      int[] rows,
+      double[] x,
+      int from,
+      int to,
+      float[] matrix,
+      int stride,
+      int p,
+      float[] sums,
+      int first) {
+    FloatVector s0 = fromArray(WIDE, sums, first);
+    FloatVector s1 = fromArray(WIDE, sums, first + WIDE_LANES);
+    FloatVector s2 = fromArray(WIDE, sums, first + 2 * WIDE_LANES);
+    FloatVector s3 = fromArray(WIDE, sums, first + 3 * WIDE_LANES);
     for (int k = from; k < to; k++) {
       FloatVector factor = wide(broadcast(WIDE, (float) x[k]));
-      int at = rows[k] * sums.length + p;
+      int at = rows[k] * stride + p;
       s3 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 3 * WIDE_LANES), s3);
       s2 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + 2 * WIDE_LANES), s2);
       s1 = factor.lanewise(FMA, fromArray(WIDE, matrix, at + WIDE_LANES), s1);
       s0 = factor.lanewise(FMA, fromArray(WIDE, matrix, at), s0);
     }
-    wide(s0).intoArray(sums, p);
-    wide(s1).intoArray(sums, p + WIDE_LANES);
-    wide(s2).intoArray(sums, p + 2 * WIDE_LANES);
-    wide(s3).intoArray(sums, p + 3 * WIDE_LANES);
-  }
-
-  /** Sets a tile of a {@link RoundedProduct} from two strips with so many rows. */
-  static void multiply(float[] left, int leftAt, float[] right, int length, float[] tile) {
-    FloatVector a0 = zero(WIDE);
-    FloatVector a1 = zero(WIDE);
-    FloatVector b0 = zero(WIDE);
-    FloatVector b1 = zero(WIDE);
-    FloatVector c0 = zero(WIDE);
-    FloatVector c1 = zero(WIDE);
-    FloatVector d0 = zero(WIDE);
-    FloatVector d1 = zero(WIDE);
-    for (int k = 0; k < length; k++) {
-      FloatVector first = wide(fromArray(WIDE, right, k * TILE_COLUMNS));
-      FloatVector second = wide(fromArray(WIDE, right, k * TILE_COLUMNS + WIDE_LANES));
-      int at = leftAt + k * RoundedProduct.TILE_ROWS;
-      FloatVector factor = wide(broadcast(WIDE, left[at]));
-      a0 = factor.lanewise(FMA, first, a0);
-      a1 = factor.lanewise(FMA, second, a1);
-      factor = wide(broadcast(WIDE, left[at + 1]));
-      b0 = factor.lanewise(FMA, first, b0);
-      b1 = factor.lanewise(FMA, second, b1);
-      factor = wide(broadcast(WIDE, left[at + 2]));
-      c0 = factor.lanewise(FMA, first, c0);
-      c1 = factor.lanewise(FMA, second, c1);
-      factor = wide(broadcast(WIDE, left[at + 3]));
-      d0 = factor.lanewise(FMA, first, d0);
-      d1 = factor.lanewise(FMA, second, d1);
-    }
-    wide(a0).intoArray(tile, 0);
-    wide(a1).intoArray(tile, WIDE_LANES);
-    wide(b0).intoArray(tile, 2 * WIDE_LANES);
-    wide(b1).intoArray(tile, 3 * WIDE_LANES);
-    wide(c0).intoArray(tile, 4 * WIDE_LANES);
-    wide(c1).intoArray(tile, 5 * WIDE_LANES);
-    wide(d0).intoArray(tile, 6 * WIDE_LANES);
-    wide(d1).intoArray(tile, 7 * WIDE_LANES);
+    wide(s0).intoArray(sums, first);
+    wide(s1).intoArray(sums, first + WIDE_LANES);
+    wide(s2).intoArray(sums, first + 2 * WIDE_LANES);
+    wide(s3).intoArray(sums, first + 3 * WIDE_LANES);
   }
 
   private static void one(
-      int[] rows, double[] x, int from, int to, float[] matrix, int p, float[] sums) {
-    FloatVector s0 = zero(WIDE);
+      int[] rows,
+      double[] x,
+      int from,
+      int to,
+      float[] matrix,
+      int stride,
+      int p,
+      float[] sums,
+      int first) {
+    FloatVector s0 = fromArray(WIDE, sums, first);
     for (int k = from; k < to; k++) {
       FloatVector factor = wide(broadcast(WIDE, (float) x[k]));
-      int at = rows[k] * sums.length + p;
+      int at = rows[k] * stride + p;
       s0 = factor.lanewise(FMA, fromArray(WIDE, matrix, at), s0);
     }
-    wide(s0).intoArray(sums, p);
+    wide(s0).intoArray(sums, first);
+  }
+
+  /**
+   * into += L · right, where L has {@code left[i · rowStep + k · columnStep]} in row i, column k.
+   */
+  static void multiply(
+      float[] left, int rowStep, int columnStep, FloatMatrix right, FloatMatrix into) {
+    for (int p = 0; p < into.stride; p += 2 * WIDE_LANES) {
+      for (int row = 0; row < into.numRows; row += 4) {
+        tile(left, rowStep, columnStep, right, into, row, p);
+      }
+    }
+  }
+
+  /**
+   * Keeps four rows of two vectors in registers. At the edges, it computes the last row or vector
+   * more than once.
+   */
+  private static void tile(
+      float[] left,
+      int rowStep,
+      int columnStep,
+      FloatMatrix right,
+      FloatMatrix into,
+      int a,
+      int p) {
+    int b = Math.min(a + 1, into.numRows - 1);
+    int c = Math.min(a + 2, into.numRows - 1);
+    int d = Math.min(a + 3, into.numRows - 1);
+    int stride = into.stride;
+    int q = Math.min(p + WIDE_LANES, stride - WIDE_LANES);
+    float[] sums = into.values;
+    FloatVector a0 = fromArray(WIDE, sums, a * stride + p);
+    FloatVector a1 = fromArray(WIDE, sums, a * stride + q);
+    FloatVector b0 = fromArray(WIDE, sums, b * stride + p);
+    FloatVector b1 = fromArray(WIDE, sums, b * stride + q);
+    FloatVector c0 = fromArray(WIDE, sums, c * stride + p);
+    FloatVector c1 = fromArray(WIDE, sums, c * stride + q);
+    FloatVector d0 = fromArray(WIDE, sums, d * stride + p);
+    FloatVector d1 = fromArray(WIDE, sums, d * stride + q);
+    for (int k = 0; k < right.numRows; k++) {
+      FloatVector first = wide(fromArray(WIDE, right.values, k * stride + p));
+      FloatVector second = wide(fromArray(WIDE, right.values, k * stride + q));
+      int at = k * columnStep;
+      FloatVector factor = wide(broadcast(WIDE, left[at + a * rowStep]));
+      a0 = factor.lanewise(FMA, first, a0);
+      a1 = factor.lanewise(FMA, second, a1);
+      factor = wide(broadcast(WIDE, left[at + b * rowStep]));
+      b0 = factor.lanewise(FMA, first, b0);
+      b1 = factor.lanewise(FMA, second, b1);
+      factor = wide(broadcast(WIDE, left[at + c * rowStep]));
+      c0 = factor.lanewise(FMA, first, c0);
+      c1 = factor.lanewise(FMA, second, c1);
+      factor = wide(broadcast(WIDE, left[at + d * rowStep]));
+      d0 = factor.lanewise(FMA, first, d0);
+      d1 = factor.lanewise(FMA, second, d1);
+    }
+    wide(a0).intoArray(sums, a * stride + p);
+    wide(a1).intoArray(sums, a * stride + q);
+    wide(b0).intoArray(sums, b * stride + p);
+    wide(b1).intoArray(sums, b * stride + q);
+    wide(c0).intoArray(sums, c * stride + p);
+    wide(c1).intoArray(sums, c * stride + q);
+    wide(d0).intoArray(sums, d * stride + p);
+    wide(d1).intoArray(sums, d * stride + q);
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import dev.triptych.core.kernel.RoundedProduct.Matrix;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -32,6 +31,27 @@ class KernelsTest {
       Kernels.add(x, 1, sums, 3, length);
       assertThat(sums).isEqualTo(expected);
     }
+  }
+
+  @Test
+  void roundedActivationsHaveFiveDigits() {
+    double[] inputs = IntStream.range(-390, 390).mapToDouble(i -> i / 10.0).toArray();
+    FloatMatrix sigmoids = new FloatMatrix(inputs, 39, 20);
+    FloatMatrix scores = new FloatMatrix(new double[] {1e4, -1e4, 1e4 + 1, 0, 0, 0}, 2, 3);
+    double[] actual = new double[inputs.length];
+    double[] derivatives = new double[6];
+
+    Activations.sigmoid(sigmoids);
+    sigmoids.addTo(actual, 0);
+    Activations.toSoftmaxDerivatives(scores, new int[] {1, 2}, new float[] {1, 3});
+    scores.addTo(derivatives, 0);
+
+    for (int k = 0; k < inputs.length; k++) {
+      assertThat(actual[k]).isCloseTo(1 / (1 + Math.exp(-inputs[k])), withinPercentage(0.002));
+    }
+    double share = 1 / (1 + Math.E);
+    assertThat(derivatives)
+        .containsExactly(new double[] {share, -1, 1 - share, 1, 1, -2}, within(1e-6));
   }
 
   @Test
@@ -147,7 +167,9 @@ class KernelsTest {
 
   @Test
   void aRoundedProductOfAnyShapeHasFiveDigits() {
-    RoundedProduct product = new RoundedProduct();
+    FloatMatrix left = new FloatMatrix();
+    FloatMatrix right = new FloatMatrix();
+    FloatMatrix product = new FloatMatrix();
     for (int trial = 0; trial < 200; trial++) {
       int m = 1 + random.nextInt(11);
       int n = 1 + random.nextInt(70);
@@ -168,11 +190,18 @@ class KernelsTest {
         }
       }
 
-      product.add(
-          isTransposed ? new Matrix(a, 1, length, m).transposed() : new Matrix(a, 1, m, length),
-          isTransposed ? new Matrix(b, 2, n, length).transposed() : new Matrix(b, 2, length, n),
-          actual,
-          3);
+      product.clear(m, n);
+      if (isTransposed) {
+        left.set(b, 2, n, length);
+        right.setTransposed(left);
+        left.set(a, 1, length, m);
+        product.addTransposedProduct(left, right);
+      } else {
+        left.set(a, 1, m, length);
+        right.set(b, 2, length, n);
+        product.addProduct(left, right);
+      }
+      product.addTo(actual, 3);
 
       assertThat(actual).containsExactly(expected, within(1e-5));
     }

@@ -6,10 +6,8 @@ import dev.ludovic.netlib.blas.BLAS;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.RowTile;
 import dev.triptych.core.family.linear.Softmax;
-import dev.triptych.core.kernel.FloatMatrix;
 import dev.triptych.core.kernel.Fma;
 import dev.triptych.core.kernel.Kernels;
-import dev.triptych.core.kernel.RoundedProduct.Matrix;
 import dev.triptych.core.loss.Loss.LabelKind;
 import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
@@ -29,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * logistic function in four times that (Glorot, Bengio, AISTATS 2010); biases at 0.
  *
  * <p>Works through rows in chunks by matrix products: the first layer by stored entries, others
- * with BLAS, as a {@link NarrowLayer}, or in single precision.
+ * with BLAS or as a {@link NarrowLayer}. A {@link RoundedPass} does the same in single precision.
  *
  * @param layers sizes d, h_1, …, K: features, hidden layers, classes
  */
@@ -38,7 +36,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
   private static final BLAS BLAS_3 = Fma.blas();
 
   /** Rows of a chunk: enough for matrix products, few enough for the caches. */
-  private static final int CHUNK = 256;
+  static final int CHUNK = 256;
 
   /**
    * @throws IllegalArgumentException for no hidden layer, less than two classes, or more weights
@@ -141,7 +139,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
 
   @Override
   public double score(ExampleBlock block, int row, double[] weights) {
-    Pass pass = new Pass(block, null, 1, weights, false);
+    Pass pass = new Pass(block, null, 1, weights);
     pass.forward(row, row + 1);
     return Softmax.largest(pass.activations[layers.length - 1], 0, numClasses());
   }
@@ -160,7 +158,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
 
   /** Returns the loss sum if asked to; otherwise the labels need not be classes. */
   private double forward(ExampleBlock block, double[] weights, double[] scores, boolean sumsLoss) {
-    Pass pass = new Pass(block, null, block.numRows(), weights, false);
+    Pass pass = new Pass(block, null, block.numRows(), weights);
     double lossSum = 0;
     for (int start = 0; start < block.numRows(); start += CHUNK) {
       int end = Math.min(block.numRows(), start + CHUNK);
@@ -178,7 +176,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
 
   @Override
   public double lossSum(ExampleBlock block, double[] weights) {
-    return new Pass(block, null, block.numRows(), weights, false).run(0, block.numRows(), 0, null);
+    return new Pass(block, null, block.numRows(), weights).run(0, block.numRows(), 0, null);
   }
 
   @Override
@@ -190,7 +188,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
       double[] weights,
       double scale,
       double[] gradient) {
-    new Pass(block, rows, to - from, weights, false).run(from, to, scale, gradient);
+    new Pass(block, rows, to - from, weights).run(from, to, scale, gradient);
   }
 
   @Override
@@ -202,14 +200,16 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
       double[] weights,
       double scale,
       double[] gradient) {
-    new Pass(block, rows, to - from, weights, true).run(from, to, scale, gradient);
+    NetworkBuffers buffers = NetworkBuffers.borrow();
+    new RoundedPass(this, weights, buffers).addGradient(block, rows, from, to, scale, gradient);
+    buffers.release();
   }
 
   @Override
   public double addLossGradient(
       ExampleBlock block, double[] weights, double scale, double[] gradient) {
     int numRows = block.numRows();
-    return new Pass(block, null, numRows, weights, false).run(0, numRows, scale, gradient);
+    return new Pass(block, null, numRows, weights).run(0, numRows, scale, gradient);
   }
 
   /** Works through some rows of a block at given weights. Not thread-safe. */
@@ -223,20 +223,13 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
     private final RowTile tile = buffers.tile;
     private final @Nullable NarrowLayer[] narrow = new NarrowLayer[layers.length];
 
-    // The first layer's matrix, if all products are in single precision.
-    private final @Nullable FloatMatrix rounded;
-
-    Pass(ExampleBlock block, int @Nullable [] rows, int numRows, double[] weights, boolean rounds) {
-      this.rounded = rounds ? buffers.rounded : null;
-      if (rounds) {
-        buffers.rounded.set(weights, layers[0], layers[1]);
-      }
+    Pass(ExampleBlock block, int @Nullable [] rows, int numRows, double[] weights) {
       this.block = block;
       this.rows = rows;
       this.weights = weights;
       for (int l = 1; l < layers.length; l++) {
         activations[l] = buffers.array(l, Math.multiplyExact(Math.min(CHUNK, numRows), layers[l]));
-        if (!rounds && l > 1 && numRows > 1 && NarrowLayer.suits(layers[l - 1], layers[l])) {
+        if (l > 1 && numRows > 1 && NarrowLayer.suits(layers[l - 1], layers[l])) {
           narrow[l] = new NarrowLayer(weights, matrixAt(l), layers[l - 1], layers[l]);
         }
       }
@@ -261,14 +254,6 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
       return rows == null ? i : rows[i];
     }
 
-    private Matrix ofLayer(int layer, int numRows) {
-      return new Matrix(activations[layer], 0, numRows, layers[layer]);
-    }
-
-    private Matrix matrix(int layer) {
-      return new Matrix(weights, matrixAt(layer), layers[layer - 1], layers[layer]);
-    }
-
     /** Activations of the hidden layers and scores of the last, for rows start to end. */
     void forward(int start, int end) {
       int count = end - start;
@@ -281,13 +266,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
         }
         if (l == 1) {
           tile.take(block, rows, start, end);
-          if (rounded == null) {
-            tile.addProducts(weights, size, out);
-          } else {
-            tile.addRoundedProducts(rounded, size, out);
-          }
-        } else if (rounded != null) {
-          buffers.product.add(ofLayer(l - 1, count), matrix(l), out, 0);
+          tile.addProducts(weights, size, out);
         } else if (narrow[l] != null) {
           narrow[l].forward(activations[l - 1], count, out);
         } else {
@@ -329,11 +308,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
           Kernels.axpy(1, derivatives, i * size, gradient, bias, size);
         }
         if (l == 1) {
-          if (rounded == null) {
-            tile.addOuter(derivatives, size, gradient);
-          } else {
-            tile.addRoundedOuter(derivatives, size, gradient);
-          }
+          tile.addOuter(derivatives, size, gradient);
           return;
         }
         double[] in = activations[l - 1];
@@ -341,10 +316,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
 
         double[] errors = buffers.array(0, count * before);
         Arrays.fill(errors, 0, count * before, 0);
-        if (rounded != null) {
-          buffers.product.add(ofLayer(l - 1, count).transposed(), ofLayer(l, count), gradient, at);
-          buffers.product.add(ofLayer(l, count), matrix(l).transposed(), errors, 0);
-        } else if (narrow[l] != null) {
+        if (narrow[l] != null) {
           narrow[l].backward(in, derivatives, count, gradient, errors);
         } else {
           addProduct("NT", size, before, count, derivatives, 0, in, gradient, at);

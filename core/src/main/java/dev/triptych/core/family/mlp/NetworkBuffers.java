@@ -2,7 +2,6 @@ package dev.triptych.core.family.mlp;
 
 import dev.triptych.core.data.RowTile;
 import dev.triptych.core.kernel.FloatMatrix;
-import dev.triptych.core.kernel.RoundedProduct;
 import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,8 +16,7 @@ final class NetworkBuffers {
   private static final Deque<WeakReference<NetworkBuffers>> FREE = new ArrayDeque<>();
 
   final RowTile tile = new RowTile();
-  final FloatMatrix rounded = new FloatMatrix();
-  final RoundedProduct product = new RoundedProduct();
+  private final List<FloatMatrix> matrices = new ArrayList<>();
   private final List<double[]> arrays = new ArrayList<>();
 
   private NetworkBuffers() {}
@@ -45,6 +43,14 @@ final class NetworkBuffers {
       arrays.set(number, new double[length]);
     }
     return arrays.get(number);
+  }
+
+  /** Returns the matrix with this number, with any shape and content. */
+  FloatMatrix matrix(int number) {
+    while (matrices.size() <= number) {
+      matrices.add(new FloatMatrix());
+    }
+    return matrices.get(number);
   }
 
   void release() {
