@@ -17,6 +17,7 @@ from statistics import median
 from typing import Any, NamedTuple
 
 import following
+import memory
 import problems
 import report
 import solvers
@@ -61,6 +62,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--seeds", type=int, nargs="+", default=[1], help="of the data and of the fit")
     parser.add_argument("--param", action="append", default=[], metavar="NAME=A,B", help="a grid; null unsets")
     parser.add_argument("--runs", type=int, default=0, help="further rounds of all solvers, whose medians count")
+    parser.add_argument("--memory", action="store_true", help="measures peak memory in a further, untimed round")
     parser.add_argument("--target", type=float, help="prints the training seconds to this validation loss")
     parser.add_argument("--trace", action="store_true", help="prints the training seconds to each validation loss")
     parser.add_argument("--compare", metavar="BUDGET", help="compares the modes instead, and follows the advice")
@@ -132,6 +134,14 @@ def _run(
     return Fit(seconds, problem.metric(problem.predict(model)), trace, *traffic)
 
 
+def _peak_megabytes(
+    spark: Any, problem: problems.Problem, folder: str, solver: str, params: dict[str, Any], seed: int
+) -> float:
+    if solver in problem.peers:
+        return memory.of_process(problem.peers[solver])
+    return memory.of_heap(spark, lambda: _estimator(problem, solver, params, seed).fit(spark.read.parquet(folder)))
+
+
 def _seconds_to(target: float, trace: list[Any]) -> float:
     return min((point.seconds for point in trace if (point.validationLoss or math.inf) <= target), default=math.inf)
 
@@ -183,7 +193,9 @@ def _measure(name: str, seed: int, options: argparse.Namespace, jar: Path) -> li
                     checks = [point for point in own[-1].trace if point.validationLoss is not None]
                     print(*(f"  {point.seconds:.1f} s: {point.validationLoss:.4f}" for point in checks), flush=True)
             rounds = {solver: [(fit.seconds, fit.metric, fit.megabytes) for fit in own] for solver, own in fits.items()}
-            results.append(report.Result(label, problem.metric_name, rounds))
+            measured = [solver for solver in chosen if options.memory and solver != report.SCAN]
+            peaks = {solver: _peak_megabytes(spark, problem, folder, solver, params, seed) for solver in measured}
+            results.append(report.Result(label, problem.metric_name, rounds, peaks))
     return results
 
 

@@ -15,6 +15,7 @@ class Result(NamedTuple):
     problem: str
     metric_name: str
     rounds: dict[str, list[tuple[float, float, float]]]
+    peak_megabytes: dict[str, float]
 
     def warm(self, solver: str | None, column: int) -> list[float]:
         fits = self.rounds.get(solver or "", [])
@@ -35,7 +36,7 @@ def table(header: list[str], rows: list[list[str]]) -> str:
 
 
 def markdown(results: list[Result], modes: list[str]) -> str:
-    times, metrics, traffic = [], [], []
+    times, metrics, traffic, peaks = [], [], [], []
     for result in results:
         peer = next((solver for solver in result.rounds if solver not in [*modes, SCAN]), None)
         first = next((f"{fits[0][SECONDS]:.0f}" for solver, fits in result.rounds.items() if solver in modes), "")
@@ -45,8 +46,12 @@ def markdown(results: list[Result], modes: list[str]) -> str:
         metrics.append([result.problem, result.metric_name, *(result.cell(each, METRIC, 4) for each in [peer, *modes])])
         if any(any(result.warm(solver, MEGABYTES)) for solver in result.rounds):
             traffic.append([result.problem, *(result.cell(each, MEGABYTES, 0) for each in [peer, *modes])])
+        if result.peak_megabytes:
+            cells = {solver: f"{peak:.0f}" for solver, peak in result.peak_megabytes.items()}
+            peaks.append([result.problem, *(cells.get(each or "", "") for each in [peer, *modes])])
     tables = [
         table(["Seconds (ratio)", "Peer", "Its time", *modes, "Scan", "First fit"], times),
+        *([table(["Peak MB", "Peer", *modes], peaks)] if peaks else []),
         table(["Test quality", "Metric", "Peer", *modes], metrics),
         *([table(["MB sent", "Peer", *modes], traffic)] if traffic else []),
     ]

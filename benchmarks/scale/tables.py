@@ -26,8 +26,8 @@ TIMED = {
         ),
     ],
     "native": [
-        "benchmark-scale held-out all --seeds 31 --runs 3",
-        f"benchmark-scale held-out many-pairs native {MODES} scan --seeds 31 --runs 2",
+        "benchmark-scale held-out all --seeds 31 --runs 3 --memory",
+        f"benchmark-scale held-out many-pairs native {MODES} scan --seeds 31 --runs 2 --memory",
         f"benchmark-scale held-out plays-128 implicit {MODES} --seeds 31",
     ],
     "jobs": ["benchmark-scale jobs flights glosses movies fashion --seeds 61"],
