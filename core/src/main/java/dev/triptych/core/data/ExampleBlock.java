@@ -381,6 +381,7 @@ public final class ExampleBlock implements Serializable {
   /** Copies the entries of the rows {@code rows[from..to)}, one after the other, as float32. */
   public void copyRows(int[] rows, int from, int to, int[] columns, float[] values) {
     RowStorage storage = rows();
+    Prefetch.rows(this, rows, from, to);
     for (int i = from, at = 0; i < to; i++) {
       int length = storage.length(rows[i]);
       storage.copyRow(rows[i], columns, null, at);

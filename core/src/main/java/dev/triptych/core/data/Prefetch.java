@@ -39,13 +39,8 @@ public final class Prefetch {
     if (offsets == null || columns == null) {
       return;
     }
+    rows(block, rows, from, to);
     long bits = 0;
-    for (int i = from; i < to; i++) {
-      bits += offsets[rows[i]] + bits(block.label(rows[i])) + bits(block.weight(rows[i]));
-    }
-    for (int i = from; i < to; i++) {
-      bits += readEnds(storage, rows[i]);
-    }
     for (int i = from; i < to; i++) {
       int start = offsets[rows[i]];
       int end = start + Math.min(offsets[rows[i] + 1] - start, MAX_ENTRIES_PER_ROW);
@@ -55,6 +50,19 @@ public final class Prefetch {
         bits += bits(weights[first]) + bits(weights[last]);
         bits += bits(gradient[first]) + bits(gradient[last]);
       }
+    }
+    consume(bits);
+  }
+
+  /** Loads the labels, weights and entries of the rows {@code rows[from..to)}. */
+  static void rows(ExampleBlock block, int[] rows, int from, int to) {
+    RowStorage storage = block.rows();
+    long bits = 0;
+    for (int i = from; i < to; i++) {
+      bits += storage.start(rows[i]) + bits(block.label(rows[i])) + bits(block.weight(rows[i]));
+    }
+    for (int i = from; i < to; i++) {
+      bits += readEnds(storage, rows[i]);
     }
     consume(bits);
   }

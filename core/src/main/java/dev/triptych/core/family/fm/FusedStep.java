@@ -130,21 +130,14 @@ final class FusedStep implements ModelReplica.Step {
       double score = model.offset() + intercept + table.score(features, values, from, to);
       double slope = weight * model.loss().derivative(score, label);
       WeightDecay decay = model.weightDecay();
-      table.stepFactors(
-          features,
-          values,
-          from,
-          to,
-          (float) slope,
-          (float) (weight * decay.ofFactors()),
-          (float) stepSize);
-      table.stepLinear(
+      table.step(
           features,
           values,
           from,
           to,
           (float) slope,
           (float) (weight * decay.ofLinear()),
+          (float) (weight * decay.ofFactors()),
           (float) stepSize);
       if (model.hasIntercept()) {
         interceptSum += slope * slope;

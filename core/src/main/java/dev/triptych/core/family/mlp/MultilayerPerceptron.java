@@ -36,7 +36,7 @@ public record MultilayerPerceptron(int... layers) implements Standardizable, Mod
   private static final BLAS BLAS_3 = Fma.blas();
 
   /** Rows of a chunk: enough for matrix products, few enough for the caches. */
-  static final int CHUNK = 256;
+  private static final int CHUNK = 256;
 
   /**
    * @throws IllegalArgumentException for no hidden layer, less than two classes, or more weights

@@ -11,7 +11,9 @@ import java.util.stream.Stream;
 
 /** The gradient of a network's mini-batch, in float32 from the weights to the sums of the rows. */
 final class RoundedPass {
-  private static final int CHUNK = MultilayerPerceptron.CHUNK;
+  /** In rows. Their derivatives stay in a core's first cache while all features read them. */
+  private static final int CHUNK = 64;
+
   private static final double[] ONE = {1};
 
   private final MultilayerPerceptron model;
