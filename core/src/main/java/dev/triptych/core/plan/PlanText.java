@@ -193,9 +193,10 @@ final class PlanText {
     if (plan.lbfgs() == null) {
       String order = finish.transposes() ? ", in column order" : "";
       String lbfgs = "synchronous L-BFGS (" + finish.aggregation().value() + order + ") ";
+      String restart = plan.refinesAfterDivergence() ? "; anew if the steps diverge" : "";
       add(
           "Refinement",
-          refines ? lbfgs + lbfgsLimit(Finish.MAX_PASSES) : "none",
+          refines ? lbfgs + lbfgsLimit(Finish.MAX_PASSES) + restart : "none",
           finish.refinement());
     }
     if (finish.selectsRank()) {
