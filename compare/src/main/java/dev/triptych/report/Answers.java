@@ -48,7 +48,7 @@ record Answers(Race race) {
     List<String> stopped = contest.stoppedEarly().stream().map(Entry::label).toList();
     Contest main = contest.isExtra() ? null : race.main;
     if (fastest == null) {
-      return "no mode reached it.";
+      return "no mode " + contest.level().words() + ".";
     } else if (contest.contenders().size() == 1) {
       return "%s took %s.".formatted(fastest.label(), fastest.result());
     } else if (!stopped.isEmpty()) {

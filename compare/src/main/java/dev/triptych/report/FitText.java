@@ -275,7 +275,7 @@ record FitText(RunsFile file, WholeFits ranking) {
             ? "On all rows, the ranking may differ."
             : loaded == null
                 ? "The number of all rows is unknown, so their plans and times may differ."
-                : "Extrapolated linearly, %s takes %s on all rows, where the ranking may differ."
+                : "On all rows, %s could take up to %s, and the ranking may differ."
                     .formatted(
                         advised.label(), Words.seconds(advised.seconds() / fitted / loaded)));
   }

@@ -59,6 +59,14 @@ final class Notes {
     if (fits == null) {
       addLevel(runs);
     }
+    if (race.level != null && race.level.isReachedByConstant(file.problem())) {
+      add(
+          "%s %s too.",
+          race.heldOut.isRanking()
+              ? "The most popular items reach"
+              : "A constant prediction reaches",
+          fits == null ? "this level" : "the level of the runs with the same optimizer");
+    }
     runs.forEach(this::addIncidents);
     runs.stream()
         .map(run -> run.counters().get(ModelParallelTrainer.PARTITIONING_MICROS))
@@ -147,11 +155,6 @@ final class Notes {
             "The level is near the best held-out %s of any run, %s.",
             heldOut.quantity(), heldOut.value(heldOut.bestLoss()));
       }
-    }
-    if (race.level != null && race.level.isReachedByConstant(file.problem())) {
-      add(
-          "%s this level too.",
-          heldOut.isRanking() ? "The most popular items reach" : "A constant prediction reaches");
     }
     // Where runs ended with their epochs, another bound might have let more of them get there.
     String plus =

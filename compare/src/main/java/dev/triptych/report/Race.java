@@ -67,11 +67,13 @@ final class Race {
         way == null || (ofHeldOut != null && !way.isKnown())
             ? List.of()
             : Level.of(way, file.problem().target());
-    // Without an optimum, one lucky seed can put 1% out of reach for every mode's median.
+    // Without an optimum, one lucky seed can put 1% out of reach for every mode's median. So can
+    // the
+    // little time that whole fits leave.
     Level usual = Level.headline(levels);
     boolean isOutOfReach =
         way != null
-            && !way.isKnown()
+            && (!way.isKnown() || hasFits)
             && usual != null
             && of(null, Series.without(setters, Run::isExtra), usual).get(0).fastest() == null;
     this.level = ofHeldOut != null ? ofHeldOut : isOutOfReach ? levels.get(0) : usual;

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ public record Recommendation(
    * @param run position of its first run in the file
    * @param passes absent for a direct solver
    * @param isCold whether the fit is a warm-up
-   * @param sharesRows whether its curve refers to the same rows as that of the advised fit
+   * @param rows equal for the fits whose curves refer to the same rows; 0 for the advised fit
    */
   public record Entry(
       String label,
@@ -41,11 +42,16 @@ public record Recommendation(
       @Nullable Double passes,
       Map<String, Double> stages,
       boolean isCold,
-      boolean sharesRows) {}
+      int rows) {}
 
   static Recommendation of(Race race, WholeFits fits) {
     List<String> first = fits.first().stream().map(Candidate::label).toList();
     List<Entry> entries = new ArrayList<>();
+    List<?> kindsOfRows =
+        Stream.concat(Stream.of(fits.advised()), fits.finished().stream())
+            .map(each -> rowsOf(race, each))
+            .distinct()
+            .toList();
     ResultTable.Builder table = new ResultTable.Builder();
     for (Candidate candidate : fits.finished()) {
       int position = Objects.requireNonNull(candidate.run());
@@ -69,7 +75,7 @@ public record Recommendation(
               run.passes(),
               typical.stages(),
               candidate.isCold(),
-              rowsOf(race, candidate).equals(rowsOf(race, fits.advised()))));
+              kindsOfRows.indexOf(rowsOf(race, candidate))));
       String time = Words.seconds(typical.seconds()) + (typical.round() == 0 ? " (warm-up)" : "");
       String spread = Contest.spread(candidate.counted().stream().mapToDouble(Timing::seconds));
       Long bytes = run.counters().get(LinkBytes.TOTAL);

@@ -71,14 +71,23 @@ function drawFits() {
     option: () => stagesOption(entries),
     table: () => ({ columns: ["run", ...Object.keys(FIT_STAGES)], rows: entries.map((entry) => [entry.label, ...Object.keys(FIT_STAGES).map((stage) => entry.stages[stage])]) }),
   });
-  const iterative = entries.filter((entry) => entry.sharesRows && runs[entry.run].trace.length > 1);
-  if (iterative.length === 0) return;
-  chart("fit-curves", byId("fits"), {
-    title: "Convergence of each fit",
-    conditions: "",
-    note: entries.filter((entry) => !iterative.includes(entry)).map((entry) => entry.label + (runs[entry.run].trace.length > 1 ? " is left out, because it was trained or validated on other rows." : " records no curve.")).join(" "),
-    option: () => fitCurvesOption(iterative),
-    phases: extraPhases(iterative.map((entry) => runs[entry.run])).filter((phase) => phase === "refinement"),
-    table: () => ({ columns: ["run", "seconds", "epochs", "objective", "validationLoss"], rows: iterative.flatMap((entry) => runs[entry.run].trace.map((point) => [entry.label, point.seconds, point.epochs, point.objective, point.validationLoss])) }),
+  drawFitCurves(entries);
+}
+
+/** Losses on different rows cannot be compared, so each kind of rows has a chart of its own. */
+function drawFitCurves(entries) {
+  const iterative = entries.filter((entry) => runs[entry.run].trace.length > 1);
+  const kinds = [...new Set(iterative.map((entry) => entry.rows))].toSorted((a, b) => a - b);
+  const direct = entries.filter((entry) => !iterative.includes(entry)).map((entry) => entry.label + " records no curve.");
+  kinds.forEach((kind, position) => {
+    const shown = iterative.filter((entry) => entry.rows === kind);
+    chart(position === 0 ? "fit-curves" : "fit-curves-" + position, byId("fits"), {
+      title: "Convergence of " + (kinds.length === 1 ? "each fit" : new Intl.ListFormat("en-GB").format(shown.map((entry) => entry.label))),
+      conditions: "",
+      note: position === 0 ? direct.join(" ") : "Trained or validated on other rows, so the losses of these charts cannot be compared.",
+      option: () => fitCurvesOption(shown),
+      phases: extraPhases(shown.map((entry) => runs[entry.run])).filter((phase) => phase === "refinement"),
+      table: () => ({ columns: ["run", "seconds", "epochs", "objective", "validationLoss"], rows: shown.flatMap((entry) => runs[entry.run].trace.map((point) => [entry.label, point.seconds, point.epochs, point.objective, point.validationLoss])) }),
+    });
   });
 }

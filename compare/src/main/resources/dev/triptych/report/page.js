@@ -17,7 +17,7 @@ const series = groups.map((group, i) => ({
 const everySeries = series.map((_, i) => i);
 /** Curves on one chart share their objective and rows. Whole fits have their own chart, and give way to the other runs. */
 const fitOf = (i) => verdict.recommendation?.entries.find((entry) => entry.series === i);
-const isComparable = (i) => !fitOf(i) || (fitOf(i).sharesRows && everySeries.every(fitOf));
+const isComparable = (i) => !fitOf(i) || (fitOf(i).rows === 0 && everySeries.every(fitOf));
 const severalSeeds = series.some((each) => each.runs.length > 1);
 
 function element(tag, properties = {}, ...children) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.triptych.cli.CommandLineRun;
 import dev.triptych.testing.Sampled;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,5 +101,17 @@ class ChartLabelsIT {
         .isEmpty();
     assertThat(browser.number("return document.documentElement.scrollWidth"))
         .isLessThanOrEqualTo(width);
+  }
+
+  @Test
+  void fitsOfOtherRowsHaveAChartOfTheirOwn() throws IOException {
+    String json =
+        Files.readString(WholeFitsFileTest.SAVED)
+            .replaceFirst("(\"round\" : 1,[^}]*?\"share\" : )1.0", "$10.5");
+    ReportFiles.write(folder.resolve("rows"), RunsJson.read("rows", json));
+    browser.load(folder.resolve("rows").resolve(ReportFiles.REPORT_HTML));
+
+    assertThat(browser.find("#fit-section").getText())
+        .contains("Convergence of sync", "Convergence of async and gossip", "cannot be compared");
   }
 }

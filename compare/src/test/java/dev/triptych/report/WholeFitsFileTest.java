@@ -41,7 +41,27 @@ class WholeFitsFileTest {
             .replace("\"ending\"", "\"sample\": \"a tenth\", \"ending\"");
 
     assertThat(String.join("\n", Verdict.of(RunsJson.read("sampled", json)).lines()))
-        .contains("680 ms on a sample", "sync takes 6.8 s on all rows");
+        .contains("680 ms on a sample", "On all rows, sync could take up to 6.8 s");
+  }
+
+  @Test
+  void anEasierLevelRanksTheSameOptimizerIfNoModeReachesTheUsualOne() throws IOException {
+    String json =
+        Files.readString(SAVED).replaceFirst("\"optimum\" : [\\d.]+", "\"optimum\" : 0.29");
+
+    assertThat(String.join("\n", Verdict.of(RunsJson.read("unreached", json)).lines()))
+        .contains("reached 10% relative suboptimality")
+        .doesNotContain("no mode reached");
+  }
+
+  @Test
+  void aLevelThatAConstantReachesIsPointedOutBesideWholeFits() throws IOException {
+    String json =
+        Files.readString(SAVED).replaceFirst("\"constant\" : [\\d.]+", "\"constant\" : 0.3");
+
+    assertThat(Verdict.of(RunsJson.read("useless", json)).notes())
+        .contains(
+            "A constant prediction reaches the level of the runs with the same optimizer too.");
   }
 
   @Test
