@@ -9,6 +9,8 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Any
 
+import pyarrow as pa
+
 SAMPLE_SECONDS = 0.4
 
 
@@ -18,6 +20,7 @@ def _status(field: str) -> float:
 
 def of_process(fit: Callable[[], object]) -> float:
     """Returns the MB by which the resident set grows."""
+    pa.default_memory_pool().release_unused()
     ctypes.CDLL(None).malloc_trim(0)
     Path("/proc/self/clear_refs").write_text("5")  # Resets the peak.
     before = _status("VmRSS")
