@@ -114,4 +114,21 @@ class ChartLabelsIT {
     assertThat(browser.find("#fit-section").getText())
         .contains("Convergence of sync", "Convergence of async and gossip", "cannot be compared");
   }
+
+  @Test
+  void aLongSeedKeepsAllItsDigits() throws IOException {
+    String seed = "-4375568630811021937";
+    String json =
+        Files.readString(WholeFitsFileTest.SAVED)
+            .replaceAll("\"seed\" : \\d+", "\"seed\" : " + seed);
+    ReportFiles.write(folder.resolve("seeds"), RunsJson.read("seeds", json));
+    browser.load(folder.resolve("seeds").resolve(ReportFiles.REPORT_HTML));
+
+    browser.script("document.querySelectorAll('details').forEach((each) => each.open = true)");
+
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> browser.find("main").getText().contains(seed));
+    assertThat(browser.find("main").getText()).doesNotContain("-4375568630811022000");
+  }
 }
