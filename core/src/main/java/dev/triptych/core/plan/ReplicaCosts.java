@@ -169,7 +169,15 @@ public record ReplicaCosts(
   /** Returns the full gradients that a float64 replica has room for. */
   private int gradientsInHeap(int numReplicas) {
     double bytes = HEAP_SHARE * (double) resources.executorHeapBytes() / perExecutor(numReplicas);
-    return (int) Math.max(0, bytes / (Double.BYTES * numWeights()) - numVectors(numReplicas));
+    double vectors = bytes / (Double.BYTES * numWeights()) - numVectors(numReplicas);
+    return (int) Math.max(0, vectors / vectorsPerGradient());
+  }
+
+  /** A core of a dense network also has its weights, their gradient and transposes in float32. */
+  private double vectorsPerGradient() {
+    return hasSparseGradients || numHiddenWeights == 0
+        ? 1
+        : 2 + 0.5 * (double) numHiddenWeights / numWeights();
   }
 
   /** Returns true if a replica has room for the copies of fused steps, each in one array. */
@@ -209,7 +217,7 @@ public record ReplicaCosts(
     return perExecutor(numReplicas)
         * (keepsTable
             ? tableBytes(numReplicas)
-            : (numVectors(numReplicas) + numGradients(cores)) * Double.BYTES)
+            : (numVectors(numReplicas) + numGradients(cores) * vectorsPerGradient()) * Double.BYTES)
         * numWeights();
   }
 
