@@ -193,11 +193,11 @@ final class PlanText {
     if (plan.lbfgs() == null) {
       String order = finish.transposes() ? ", in column order" : "";
       String lbfgs = "synchronous L-BFGS (" + finish.aggregation().value() + order + ") ";
-      String restart = plan.refinesAfterDivergence() ? "; anew if the steps diverge" : "";
+      String restart = plan.refinesAfterDivergence() ? "; starts anew if the steps diverge" : "";
       add(
           "Refinement",
-          refines ? lbfgs + lbfgsLimit(Finish.MAX_PASSES) + restart : "none",
-          finish.refinement());
+          refines ? lbfgs + lbfgsLimit(Finish.MAX_PASSES) : "none",
+          finish.refinement().reason() + restart);
     }
     if (finish.selectsRank()) {
       add(
