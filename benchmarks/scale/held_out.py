@@ -70,7 +70,10 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--heap", default="4g", help="of the driver and of each executor")
     parser.add_argument("--conf", action="append", default=[], metavar="KEY=VALUE")
     parser.add_argument("--switch", help=argparse.SUPPRESS)
-    return parser.parse_intermixed_args(arguments)
+    options = parser.parse_intermixed_args(arguments)
+    if options.memory and options.master.partition("[")[0] != "local":
+        parser.error("--memory measures one JVM; expected a local --master")
+    return options
 
 
 def _value(text: str) -> Any:
