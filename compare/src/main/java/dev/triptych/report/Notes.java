@@ -59,7 +59,9 @@ final class Notes {
     if (fits == null) {
       addLevel(runs);
     }
-    if (race.level != null && race.level.isReachedByConstant(file.problem())) {
+    if (race.level != null
+        && (fits == null || !race.explained.isEmpty())
+        && race.level.isReachedByConstant(file.problem())) {
       add(
           "%s %s too.",
           race.heldOut.isRanking()

@@ -67,9 +67,8 @@ final class Race {
         way == null || (ofHeldOut != null && !way.isKnown())
             ? List.of()
             : Level.of(way, file.problem().target());
-    // Without an optimum, one lucky seed can put 1% out of reach for every mode's median. So can
-    // the
-    // little time that whole fits leave.
+    // Without an optimum, one lucky seed can put 1% out of reach for every mode's median.
+    // So can the little time that whole fits leave.
     Level usual = Level.headline(levels);
     boolean isOutOfReach =
         way != null

@@ -1,8 +1,8 @@
 // The data inside the page, elements, and how each series of runs looks. A series is what differs
 // in nothing but the seed: one run, or several.
 
-// A seed has more digits than a JavaScript number, so it keeps its text.
-const page = JSON.parse(document.getElementById("report-data").textContent, (key, value, context) => (key === "seed" ? context?.source ?? value : value));
+// A seed with more digits than a JavaScript number keeps its text.
+const page = JSON.parse(document.getElementById("report-data").textContent, (key, value, context) => (key === "seed" && Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source ?? value : value));
 const { file, labels, groups, verdict } = page;
 const runs = file.runs;
 const problem = file.problem;

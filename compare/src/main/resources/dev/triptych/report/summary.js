@@ -3,8 +3,10 @@
 
 function drawVerdict() {
   const data = file.data.name || "your data";
+  const items = problem.name === "ALS" ? file.data.features : file.data.details?.items;
+  const width = items ? count(Number(items)) + " items" : count(file.data.features) + " features";
   document.title = problem.name + " on " + data + " · Triptych";
-  byId("facts").textContent = [data, count(file.data.rows) + " rows", count(file.data.features) + (["mf", "ALS"].includes(problem.name) ? " items" : " features"), problem.name, hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda), verdict.recommendation ? file.environment?.master : verdict.hardware].filter(Boolean).join("  ·  ");
+  byId("facts").textContent = [data, count(file.data.rows) + " rows", width, problem.name, hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda), verdict.recommendation ? file.environment?.master : verdict.hardware].filter(Boolean).join("  ·  ");
   byId("headline").append(...prose(verdict.headline));
   byId("finding").append(...prose(verdict.finding?.text ?? ""));
   byId("reason").append(...verdict.answers.filter(Boolean).map((text) => element("p", { class: "reason" }, ...prose(text))));

@@ -120,11 +120,13 @@ class ChartLabelsIT {
     String seed = "-4375568630811021937";
     String json =
         Files.readString(WholeFitsFileTest.SAVED)
-            .replaceAll("\"seed\" : \\d+", "\"seed\" : " + seed);
+            .replaceAll("\"seed\" : \\d+", "\"seed\" : " + seed)
+            .replaceAll("\"seed\" : \"\\d+\",", "");
     ReportFiles.write(folder.resolve("seeds"), RunsJson.read("seeds", json));
     browser.load(folder.resolve("seeds").resolve(ReportFiles.REPORT_HTML));
 
-    browser.script("document.querySelectorAll('details').forEach((each) => each.open = true)");
+    browser.script(
+        "document.querySelectorAll('details').forEach((each) => each.open = true); return true");
 
     await()
         .atMost(Duration.ofSeconds(20))
