@@ -1,12 +1,14 @@
 package dev.triptych.experiment;
 
 import dev.triptych.core.plan.Choice;
+import dev.triptych.core.plan.CostModel;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.StopReason;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.core.training.TrainingRun.ExecutedPlan;
 import dev.triptych.experiment.Fitter.Setup;
 import dev.triptych.experiment.ResultSink.Trained;
+import dev.triptych.ml.EmbeddingEstimator;
 import dev.triptych.ml.ModeParams;
 import dev.triptych.ml.RunSummary;
 import dev.triptych.ml.Trainable;
@@ -68,11 +70,6 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
   }
 
   @Override
-  public boolean canSample() {
-    return true;
-  }
-
-  @Override
   public void restrict(double ofRows, double ofWarmUp) {
     close();
     share = ofRows;
@@ -83,15 +80,7 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
 
   private Dataset<Row> drawn(Dataset<Row> all) {
     String unit = compared.given().sampledColumn();
-    Column draw =
-        unit == null
-            ? draw(2)
-            : functions
-                .pmod(
-                    functions.xxhash64(
-                        all.col(unit).cast("long"), functions.lit(experiment.seed())),
-                    functions.lit(1 << 30))
-                .divide(1 << 30);
+    Column draw = unit == null ? draw(2) : Fitter.drawOf(all.col(unit), experiment.seed());
     return all.filter(draw.lt(share));
   }
 
@@ -119,6 +108,29 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
     return compared.open(experiment, sample, loadedShare * share, new InputNotes(), workers);
   }
 
+  /** A model on IDs grows with the rows, and its plan refuses the modes that cannot hold it. */
+  @Override
+  public void requireRoom(Setup setup, LoadedProblem loaded) {
+    Mode mode = setup.variant().mode();
+    if (compared.given() instanceof EmbeddingEstimator
+        && loaded.objective().model().numParameters() > CostModel.MAX_COLLECTED_WEIGHTS
+        && mode != Mode.ASYNC) {
+      String unused =
+          adapted(compared.call(mode, params(setup), experiment), loadedShare).explain(rows);
+    }
+  }
+
+  /** Returns the estimator of a call, or else the given one, for a share of the user's rows. */
+  private Trainable<?> adapted(@Nullable String call, double ofAllRows) {
+    Trainable<?> own =
+        (Trainable<?>)
+            (call == null ? compared.given().copy(ParamMap.empty()) : compared.estimator(call));
+    own.adaptToSample(ofAllRows);
+    ModeParams<?> params = (ModeParams<?>) own;
+    params.clear(params.checkpointDir()).clear(params.resumeFrom());
+    return own;
+  }
+
   @Override
   public Result fit(
       Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress) {
@@ -127,12 +139,8 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
     Dataset<Row> training = splits ? sample.filter(draw(1).lt(partOfWarmUp)) : sample;
     Dataset<Row> heldOut = splits ? sample.filter(draw(1).geq(partOfWarmUp)) : test();
     String call = mode == Mode.MLLIB ? null : compared.call(mode, params(setup), experiment);
-    Trainable<?> own =
-        (Trainable<?>)
-            (call == null ? compared.given().copy(ParamMap.empty()) : compared.estimator(call));
-    own.adaptToSample(loadedShare * share);
+    Trainable<?> own = adapted(call, loadedShare * share);
     ModeParams<?> params = (ModeParams<?>) own;
-    params.clear(params.checkpointDir()).clear(params.resumeFrom());
     params.setSeed(experiment.seed() + repetition);
     Optional.ofNullable(setup.timed().numReplicas()).ifPresent(params::setNumReplicas);
     Model<?> model = call == null ? fitByMllib(own, training) : ((Estimator<?>) own).fit(training);

@@ -119,6 +119,9 @@ final class FitMeasure implements Trials.Measure {
     for (Double next = nextShare(); next != null && grow(next, runs); ) {
       next = nextShare();
     }
+    if (share < 1) {
+      runs.keySet().removeIf(this::lacksRoom);
+    }
     // The baseline and further layouts do not limit the sample.
     Deque<Entry> waiting =
         new ArrayDeque<>(
@@ -228,6 +231,16 @@ final class FitMeasure implements Trials.Measure {
             runs.put(entry, Objects.requireNonNull(record(entry, 0, timed, 0)).run()));
     sizes.record(share, results.values().stream().mapToDouble(TimedFit::seconds).sum());
     return true;
+  }
+
+  /** Forgets a mode that could fit only the sample, and returns true then. */
+  private boolean lacksRoom(Entry entry) {
+    trials.check(entry.variant, time.secondsLeft(), () -> fitter.requireRoom(entry.setup, problem));
+    boolean isRefused = log.hasFailed(entry.variant);
+    if (isRefused) {
+      forget(entry);
+    }
+    return isRefused;
   }
 
   private void restrict(double sample) {
@@ -435,12 +448,13 @@ final class FitMeasure implements Trials.Measure {
         entries.values().removeIf(each -> each.timings.isEmpty() && usual.equals(each.usual));
       }
     }
-    if (share == 1 && problem.notes().sample() == null && problem.refit() != null) {
+    boolean hasAllRows = share == 1 && problem.notes().sample() == null;
+    if (hasAllRows && problem.refit() != null) {
       budget.reserve(sizes.secondsOfRound());
     }
     raceShare = time.beginRace(sizes);
     log.describe(ranking());
-    if (experiment.budget() != null && !ranking().open().isEmpty()) {
+    if (experiment.budget() != null && !ranking().isDecided(!hasAllRows)) {
       trials.cutShort();
     }
     return raced();

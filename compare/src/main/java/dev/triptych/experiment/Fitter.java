@@ -5,6 +5,8 @@ import dev.triptych.experiment.ResultSink.Trained;
 import dev.triptych.report.RunsFile.Recipe;
 import dev.triptych.spark.ProgressListener;
 import java.util.function.Supplier;
+import org.apache.spark.sql.Column;
+import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the fits that a user would run after a comparison, on its cached input. */
@@ -31,7 +33,9 @@ interface Fitter {
   boolean hasTestSet();
 
   /** Returns false if the fits need all loaded rows. */
-  boolean canSample();
+  default boolean canSample() {
+    return true;
+  }
 
   /**
    * Restricts later fits to about this share of the rows, and the warm-ups to a part of those. Runs
@@ -45,7 +49,17 @@ interface Fitter {
   /** Lays out those rows for runs that share them. The caller closes the result. */
   LoadedProblem sampled();
 
+  /** Throws if a fit of all loaded rows would be refused, although those of samples are not. */
+  default void requireRoom(Setup setup, LoadedProblem loaded) {}
+
   /** Fits once; the repetition is added to the seed. */
   Result fit(
       Setup setup, int repetition, boolean isWarmUp, ResultSink sink, ProgressListener progress);
+
+  /** Returns a draw between 0 and 1 that is the same for all rows of an integer ID. */
+  static Column drawOf(Column id, long seed) {
+    return functions
+        .pmod(functions.xxhash64(id.cast("long"), functions.lit(seed)), functions.lit(1 << 30))
+        .divide(1 << 30);
+  }
 }

@@ -42,7 +42,6 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Function;
 import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.api.java.JavaRDD;
@@ -208,13 +207,12 @@ record ProblemLoader(
         slots);
   }
 
-  /** Lets a comparison time whole fits of a problem, if it does that. Ratings have no rows here. */
-  LoadedProblem withFitter(
-      LoadedProblem problem, @Nullable EncodedRows rows, CommandFitter.Reload reload) {
+  /** Lets a comparison time whole fits of a problem, if it does that. */
+  LoadedProblem withFitter(LoadedProblem problem, Function<LoadedProblem, CommandFitter> create) {
     if (!experiment.timesWholeFits()) {
       return problem;
     }
-    CommandFitter fitter = new CommandFitter(this, problem, rows, reload);
+    CommandFitter fitter = create.apply(problem);
     return problem.with(fitter::close, fitter);
   }
 
@@ -264,10 +262,13 @@ record ProblemLoader(
           loader.holdout() == null || problem.test != null
               ? first
               : refitting(first, "rows", whole -> whole.examples(whole.read(), first.objective())),
-          rows,
-          (training, some) ->
-              training.assign(
-                  Objects.requireNonNull(some).borrowed(), parsed, schema, kept, unused -> chosen));
+          loaded ->
+              new ExampleFitter(
+                  this,
+                  loaded,
+                  rows,
+                  (training, some) ->
+                      training.assign(some.borrowed(), parsed, schema, kept, unused -> chosen)));
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
       read.close();
       throw e;

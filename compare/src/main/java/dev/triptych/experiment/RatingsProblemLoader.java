@@ -64,7 +64,8 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
             spec.isImplicit());
     try {
       Choice<Solver> solver = solver(load, ratings);
-      LoadedProblem loaded = new RatingsProblemLoader(load, ratings, solver).owning(null);
+      RatingsProblemLoader all = new RatingsProblemLoader(load, ratings, solver);
+      LoadedProblem loaded = all.owning(null);
       if (solver.value() != Solver.BY_RATING) {
         warnOfUnusedOptions(load);
       }
@@ -78,10 +79,7 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
                     new RatingsProblemLoader(whole, ratings.withHeldOutPairs(), solver)
                         .owning(tested));
       }
-      return load.withFitter(
-          loaded,
-          null,
-          (training, unused) -> new RatingsProblemLoader(training, ratings, solver).layOut(null));
+      return load.withFitter(loaded, each -> new RatingsFitter(all, each));
     } catch (InvalidInputException e) {
       ratings.close();
       throw e;
@@ -110,7 +108,7 @@ record RatingsProblemLoader(ProblemLoader load, LoadedRatings ratings, Choice<So
   }
 
   /** Lays out the ratings for their solver. A problem that was tested passes on its penalty. */
-  private LoadedProblem layOut(@Nullable RatingProblem tested) {
+  LoadedProblem layOut(@Nullable RatingProblem tested) {
     return solver.value() == Solver.BY_RATING ? byRating() : grouped(tested);
   }
 

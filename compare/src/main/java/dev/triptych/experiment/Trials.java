@@ -178,6 +178,22 @@ final class Trials {
     return null;
   }
 
+  /** Fails a variant if a check throws within these seconds. */
+  void check(Variant variant, double seconds, Runnable check) {
+    try {
+      within(
+          seconds,
+          () -> {
+            check.run();
+            return true;
+          });
+    } catch (TimeBudget.Expired e) {
+      LOG.debug("no time to check {}", variant.label());
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      log.fail(variant, e);
+    }
+  }
+
   /**
    * Runs work for at most these seconds of the budget.
    *

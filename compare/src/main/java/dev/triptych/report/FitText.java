@@ -35,6 +35,13 @@ record FitText(RunsFile file, WholeFits ranking) {
               Words.and(open.stream().map(this::outcome).toList()),
               remedy());
     }
+    if (!ranking.isDecided(file.usesSample())) {
+      return "Undecided: use %s for now. Its whole fit took %s, too close to %s to rank them on all rows. A larger --budget compares them on more rows."
+          .formatted(
+              advised.label(),
+              time,
+              Words.and(ranking.unbeaten().stream().map(Candidate::label).toList()));
+    }
     String start =
         "Use %s: its %s took %s"
             .formatted(advised.label(), advised.isCold() ? "warm-up" : "whole fit", time);

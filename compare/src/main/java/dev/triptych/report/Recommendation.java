@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param advised label of the candidate to use
  * @param first that label, and those of the candidates that tie with it
- * @param decided false if more fits could change the advice
+ * @param decided false if more fits or more rows could change the advice
  * @param entries the candidates that finished a fit
  */
 public record Recommendation(
@@ -103,7 +103,7 @@ public record Recommendation(
     return new Recommendation(
         first.get(0),
         first,
-        fits.open().isEmpty(),
+        fits.isDecided(race.file.usesSample()),
         entries,
         table.build(
             Words.joined(

@@ -218,6 +218,19 @@ public record WholeFits(
     return rivals().stream().filter(each -> isOpen(each, advised)).toList();
   }
 
+  /** Returns the rivals that ran, and that the advised candidate has not clearly beaten. */
+  List<Candidate> unbeaten() {
+    Candidate advised = advised();
+    return rivals().stream()
+        .filter(each -> !each.timings.isEmpty() && !beats(advised, each))
+        .toList();
+  }
+
+  /** A tie on a sample decides nothing, because fixed costs hide the differences of all rows. */
+  public boolean isDecided(boolean isOfSample) {
+    return open().isEmpty() && (!isOfSample || unbeaten().isEmpty());
+  }
+
   /** Returns the advised candidate, and the rivals that are known to be about as fast. */
   List<Candidate> first() {
     Candidate advised = advised();

@@ -155,6 +155,33 @@ class FitRankingTest {
     assertThat(ranking.advised().label()).isEqualTo(advised);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "2 1 1 1, 1, true",
+    "2 1 1 1, 0.1, false",
+    "2 1.3 1.3 1.3, 0.1, true",
+    "2 -1, 0.1, false"
+  })
+  void aTieOnASampleIsUndecided(String rival, double share, boolean isDecided) {
+    List<Candidate> candidates =
+        List.of(candidate("given", "9 1 1 1", null), candidate("rival", rival, null));
+    WholeFits ranking = new WholeFits(candidates, null, share, List.of(), null);
+    RunsFile plain = HandMade.file(null, null, HandMade.run("sync", 1, 1, 0.5));
+    RunsFile file =
+        new RunsFile(
+            RunsFile.SCHEMA,
+            null,
+            null,
+            plain.problem(),
+            plain.data(),
+            null,
+            plain.runs(),
+            ranking);
+
+    assertThat(new FitText(file, ranking).headline())
+        .startsWith(isDecided ? "Use given" : "Undecided: use given for now.");
+  }
+
   @Test
   void aVerdictWithoutARivalOfItsQualitySaysSo() {
     WholeFits ranking =
