@@ -185,7 +185,7 @@ public abstract class EmbeddingEstimator<E, M extends EmbeddingModel<M>> extends
     EmbeddingSchema columns = new EmbeddingSchema(this);
     columns.inputs(rows);
     require(
-        !columns.inputNames().contains(getLabelCol()),
+        !EmbeddingSchema.has(columns.inputNames(), getLabelCol()),
         "idCols: expected only inputs, got the label %s",
         getLabelCol());
     for (String name :

@@ -7,8 +7,7 @@ import static org.apache.spark.sql.functions.when;
 import dev.triptych.spark.ids.IdColumns;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.apache.spark.ml.attribute.AttributeGroup;
 import org.apache.spark.ml.attribute.NominalAttribute;
 import org.apache.spark.ml.attribute.NumericAttribute;
@@ -20,6 +19,7 @@ import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
 import org.apache.spark.sql.api.java.UDF1;
+import org.apache.spark.sql.internal.SQLConf;
 import org.apache.spark.sql.types.Metadata;
 import org.apache.spark.sql.types.StructType;
 
@@ -49,10 +49,16 @@ record EmbeddingSchema(EmbeddingColumns<?> params) {
       names.add(params.getFeaturesCol());
     }
     require(
-        Set.copyOf(names).size() == names.size(),
+        IntStream.range(0, names.size()).noneMatch(k -> has(names.subList(0, k), names.get(k))),
         "idCols: expected each column once, got %s",
         names);
     return names;
+  }
+
+  /** Compares column names as Spark does, which by default ignores their case. */
+  static boolean has(List<String> columns, String name) {
+    return columns.stream()
+        .anyMatch(SQLConf.get().caseSensitiveAnalysis() ? name::equals : name::equalsIgnoreCase);
   }
 
   IdColumns inputs(Dataset<?> rows) {
@@ -94,7 +100,7 @@ record EmbeddingSchema(EmbeddingColumns<?> params) {
 
   private static Dataset<Row> with(Dataset<Row> rows, String name, Column values, Metadata about) {
     require(
-        Stream.of(rows.columns()).noneMatch(name::equals) || name.isEmpty(),
+        !has(List.of(rows.columns()), name) || name.isEmpty(),
         "column %s already exists; drop it, or give the output another name",
         name);
     return name.isEmpty() ? rows : rows.withColumn(name, values.as(name, about));

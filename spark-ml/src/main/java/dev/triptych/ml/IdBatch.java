@@ -35,6 +35,7 @@ import dev.triptych.spark.ids.EntryTable;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
@@ -244,17 +245,21 @@ final class IdBatch implements LearnerBatch {
             headCounts,
             number(),
             expireAfter),
-        List.of(
-            new Decision(
-                "Dictionary",
-                Choice.text(
-                    "%,d IDs, %,d of them new; %,d rarer ones are counted",
-                    size.numAdmitted(), ids.numAdmitted(), size.numIds() - size.numAdmitted()),
-                "those in at least " + params.getMinCount() + " of all rows"),
-            expireAfter == 0
-                ? new Decision("Expiry", "none", "expireAfter is not set")
-                : new Decision(
-                    "Expiry", "IDs that the last " + expireAfter + " batches lack", Choice.SET)));
+        ListUtils.union(
+            input().outlierLines(),
+            List.of(
+                new Decision(
+                    "Dictionary",
+                    Choice.text(
+                        "%,d IDs, %,d of them new; %,d rarer ones are counted",
+                        size.numAdmitted(), ids.numAdmitted(), size.numIds() - size.numAdmitted()),
+                    "those in at least " + params.getMinCount() + " of all rows"),
+                expireAfter == 0
+                    ? new Decision("Expiry", "none", "expireAfter is not set")
+                    : new Decision(
+                        "Expiry",
+                        "IDs that the last " + expireAfter + " batches lack",
+                        Choice.SET))));
   }
 
   /** Joins the weights of the head, which end with the intercept, with the latest table. */

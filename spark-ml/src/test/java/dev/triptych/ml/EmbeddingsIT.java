@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.spark.ml.PipelineModel;
 import org.apache.spark.ml.feature.VectorAssembler;
 import org.apache.spark.ml.linalg.Vector;
 import org.apache.spark.sql.Dataset;
@@ -232,6 +233,9 @@ class EmbeddingsIT {
     model.save(path);
     EmbeddingRegressionModel loaded = EmbeddingRegressionModel.load(path);
     loaded.write().overwrite().save(path);
+    // MLlib deletes the folder before it writes a pipeline.
+    new PipelineModel("pipeline", List.of(loaded)).write().overwrite().save(path);
+    loaded = (EmbeddingRegressionModel) PipelineModel.load(path).stages()[0];
 
     assertThat(RunSummary.of(model).plan()).containsPattern("IDs, 4,[2-9]\\d\\d,\\d{3} weights");
     assertThat(RunSummary.of(model).run().weights() == null).isEqualTo(mode.equals("async"));
@@ -288,6 +292,7 @@ class EmbeddingsIT {
           w     | 0              | expected training rows with a weight above 0, got none
           user  | double(id)     | column user: expected strings, integers or arrays of them as IDs, got double
           probability | 0        | column probability already exists
+          Prediction | 0         | column prediction already exists
           """)
   void badInputGetsOneLineAndLeavesNoCache(String column, String value, String message) {
     Dataset<Row> rows = log(0, 30).withColumn("w", lit(1)).withColumn(column, expr(value));
@@ -297,6 +302,31 @@ class EmbeddingsIT {
         .isInstanceOf(InvalidInputException.class)
         .hasMessageStartingWith(message);
     assertThat(SparkSessions.localContext().getPersistentRDDs().keySet()).isSubsetOf(before);
+  }
+
+  @Test
+  void theLabelIsNoInputInAnyCase() {
+    assertThatThrownBy(() -> classifier().setIdCols("LABEL").fit(log(0, 30)))
+        .hasMessage("idCols: expected only inputs, got the label label");
+  }
+
+  @Test
+  @Tag("slow")
+  void oneHugeNumberDoesNotShrinkTheOthers() {
+    Dataset<Row> rows =
+        log(0, 1500).drop("numbers").withColumn("price", expr("if(id = 7, 1e12, price)"));
+    Dataset<Row> spoiled =
+        new VectorAssembler()
+            .setInputCols(new String[] {"price", "coupon"})
+            .setOutputCol("numbers")
+            .transform(rows);
+
+    EmbeddingRegressionModel model = regressor().setMode("sync").fit(spoiled);
+
+    assertThat(RunSummary.of(model).plan()).contains("limited in 1 feature");
+    assertThat(rootMeanSquaredError(model, log(1500, 1800)))
+        .as("of a deviation of 230")
+        .isLessThan(60);
   }
 
   @Test

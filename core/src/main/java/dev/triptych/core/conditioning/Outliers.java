@@ -42,10 +42,10 @@ public final class Outliers implements Serializable {
   /**
    * Compares the statistics of all rows with the quantiles of a sample of them.
    *
+   * @param share see {@link Standardizable#outlierShare}
    * @return null if no feature has outliers that matter
    */
-  public static @Nullable Outliers find(
-      Standardizable model, FeatureStatistics all, ExampleBlock sample) {
+  public static @Nullable Outliers find(double share, FeatureStatistics all, ExampleBlock sample) {
     Map<Integer, DoubleStream.Builder> values = new HashMap<>();
     sample.forEachEntry(
         (row, feature, value) -> {
@@ -56,7 +56,7 @@ public final class Outliers implements Serializable {
     TreeMap<Integer, Column> found = new TreeMap<>();
     values.forEach(
         (feature, drawn) -> {
-          Column column = column(all, feature, drawn.build().toArray(), model.outlierShare());
+          Column column = column(all, feature, drawn.build().toArray(), share);
           if (column != null) {
             found.put(feature, column);
           }

@@ -99,10 +99,7 @@ final class PlanText {
     }
     int numLimited = plan.safeguards().numLimited();
     if (numLimited > 0) {
-      add(
-          "Outliers",
-          text("limited in %,d %s", numLimited, numLimited == 1 ? "feature" : "features"),
-          "a few values would decide the scale");
+      lines.add(Safeguards.outlierLine(numLimited));
     }
     lines.addAll(ModelFamily.of(plan.transform().original().model()).penaltyLines(plan.request()));
   }

@@ -4,6 +4,7 @@ import static dev.triptych.core.InvalidInputException.require;
 
 import dev.triptych.core.Setting;
 import dev.triptych.core.model.Objective;
+import dev.triptych.core.training.Decision;
 
 /**
  * What keeps a model from overfitting. A model with many weights predicts badly at the minimum of
@@ -130,6 +131,14 @@ public record Safeguards(
   /** Returns the same safeguards with other held-out rows. */
   public Safeguards with(Choice<Long> rows, Split other) {
     return new Safeguards(request, rows, isActive, other, numLimited);
+  }
+
+  /** Returns the plan's line about so many features with outliers. */
+  public static Decision outlierLine(int numFeatures) {
+    return new Decision(
+        "Outliers",
+        Choice.text("limited in %,d %s", numFeatures, numFeatures == 1 ? "feature" : "features"),
+        "a few values would decide the scale");
   }
 
   /** Notes that so many features have outliers. */

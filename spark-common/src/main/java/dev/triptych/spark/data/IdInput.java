@@ -1,9 +1,15 @@
 package dev.triptych.spark.data;
 
+import dev.triptych.core.conditioning.Outliers;
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureScaling;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.data.Fence;
 import dev.triptych.core.data.IdMap;
+import dev.triptych.core.data.IndexPermutation;
+import dev.triptych.core.plan.DataSummary;
+import dev.triptych.core.plan.Safeguards;
+import dev.triptych.core.training.Decision;
 import dev.triptych.spark.cluster.Collect;
 import dev.triptych.spark.cluster.TreeReduction;
 import dev.triptych.spark.ids.IdChunk;
@@ -13,15 +19,21 @@ import dev.triptych.spark.rdd.Shared;
 import dev.triptych.spark.read.InternalRows;
 import java.util.Arrays;
 import java.util.List;
+import java.util.PrimitiveIterator;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.commons.collections4.IteratorUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.storage.StorageLevel;
+import org.jspecify.annotations.Nullable;
 
 /** Rows of ID columns, read once and cached in chunks. Internal; owns its cache. */
 public final class IdInput implements AutoCloseable {
   final JavaRDD<IdChunk> chunks;
-  private final IdChunk.Summary seen;
+  private final IdChunk.Summary seen = new IdChunk.Summary();
+  private final @Nullable Outliers outliers;
 
   /**
    * Reads rows that suit the reader; a Spark job.
@@ -35,16 +47,56 @@ public final class IdInput implements AutoCloseable {
                 (p, rows) -> reader.read(rows))
             .setName("input IDs")
             .persist(StorageLevel.MEMORY_AND_DISK());
-    seen = Caching.orRelease(this::close, () -> summary(reader.columns()));
+    outliers = Caching.orRelease(this::close, () -> outliers(summarize(reader.columns())));
   }
 
-  private IdChunk.Summary summary(IdColumns columns) {
-    IdChunk.Summary all = new IdChunk.Summary();
+  /** Returns the number of each partition's first row. */
+  private long[] summarize(IdColumns columns) {
+    LongStream.Builder firstRows = LongStream.builder();
     Collect.forEach(
         GroupedRdd.mapPartitions(
             chunks, (p, own) -> List.of(IdChunk.Summary.of(own, columns)).iterator()),
-        part -> all.merge(part, columns));
-    return all;
+        part -> {
+          firstRows.add(seen.labels().numRows());
+          seen.merge(part, columns);
+        });
+    return firstRows.build().toArray();
+  }
+
+  /** Examines a sample of the numeric features that the partitions do not change; a Spark job. */
+  private @Nullable Outliers outliers(long[] firstRows) {
+    FeatureStatistics features = seen.features();
+    if (IntStream.range(0, features.numFeatures()).allMatch(features::isIndicator)) {
+      return null;
+    }
+    long numRows = features.numRows();
+    long numValues =
+        IntStream.range(0, features.numFeatures()).mapToLong(features::numNonZeros).sum();
+    int count = DataSummary.sampledRows((double) numValues / (double) numRows, 1);
+    IndexPermutation order = new IndexPermutation(numRows, 0);
+    JavaRDD<ExampleBlock> drawn =
+        GroupedRdd.mapPartitions(
+            chunks,
+            (p, own) -> {
+              PrimitiveIterator.OfLong numbers = LongStream.range(firstRows[p], numRows).iterator();
+              return IteratorUtils.transformedIterator(
+                  own, chunk -> drawn(chunk.numbers(), numbers, order, count));
+            });
+    return Outliers.find(Fence.FEW, features, ExampleBlock.concat(Collect.toList(drawn)));
+  }
+
+  private static ExampleBlock drawn(
+      ExampleBlock rows, PrimitiveIterator.OfLong numbers, IndexPermutation order, int count) {
+    long[] positions = new long[rows.numRows()];
+    Arrays.setAll(positions, row -> numbers.nextLong());
+    order.applyAll(positions);
+    return rows.pick(
+        IntStream.range(0, positions.length).filter(row -> positions[row] < count).toArray());
+  }
+
+  /** Returns the plan's line about outliers, if there are any. */
+  public List<Decision> outlierLines() {
+    return outliers == null ? List.of() : List.of(Safeguards.outlierLine(outliers.numFeatures()));
   }
 
   public IdChunk.Summary seen() {
@@ -53,7 +105,8 @@ public final class IdInput implements AutoCloseable {
 
   /** Gives each numeric feature about the size of an ID, and centers these ones. */
   public FeatureScaling standardizing(int[] centered) {
-    FeatureStatistics features = seen.features();
+    FeatureStatistics features =
+        outliers == null ? seen.features() : outliers.apply(seen.features());
     FeatureScaling units = FeatureScaling.withoutUnits(features, j -> true);
     double[] factors = new double[features.numFeatures()];
     Arrays.setAll(factors, j -> units == null ? 1 : units.factorOf(j));
@@ -64,10 +117,15 @@ public final class IdInput implements AutoCloseable {
     return new FeatureScaling(factors, centered, means);
   }
 
+  /** Limits the outliers of the numeric features, and scales them. */
   IdChunk.Change scaledBy(FeatureScaling scaling) {
     Shared<FeatureScaling> shared =
         new Shared<>(chunks.context(), scaling, scaling.factors().length);
-    return block -> block.numFeatures() == 0 ? block : shared.get().apply(block);
+    Outliers limits = outliers;
+    return block ->
+        block.numFeatures() == 0
+            ? block
+            : shared.get().apply(limits == null ? block : limits.apply(block));
   }
 
   /** Collects the distinct IDs with their counts; a Spark job. */

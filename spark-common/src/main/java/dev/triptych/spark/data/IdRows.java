@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
@@ -45,7 +46,9 @@ public final class IdRows implements AutoCloseable {
   public IdRows(Dataset<Row> table, IdChunk.Reader reader, int minCount, boolean balancesLoad) {
     this.reader = reader;
     input = read(table, balancesLoad);
-    readingLines = balancesLoad ? InputTasks.lines(input.chunks) : List.of();
+    readingLines =
+        ListUtils.union(
+            balancesLoad ? InputTasks.lines(input.chunks) : List.of(), input.outlierLines());
     IdChunk.Summary seen = Caching.orRelease(this::close, () -> requireRows(input.seen()));
     dictionary =
         Caching.orRelease(
@@ -99,7 +102,7 @@ public final class IdRows implements AutoCloseable {
     return dictionary;
   }
 
-  /** Returns the plan's line about the reading tasks, if they balance the load. */
+  /** Returns the plan's lines about reading tasks that balance the load, and about outliers. */
   public List<Decision> readingLines() {
     return readingLines;
   }

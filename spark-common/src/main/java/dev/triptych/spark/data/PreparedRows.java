@@ -120,7 +120,7 @@ public final class PreparedRows implements AutoCloseable {
     if (input.summary().sample() == null && input.rows.preparedCopies == null) {
       labels(keepsInput); // Caches the shuffled rows, which the sample would otherwise repeat.
     }
-    return Outliers.find(scaled, features, sample());
+    return Outliers.find(scaled.outlierShare(), features, sample());
   }
 
   /** Returns a view of rows with their outliers limited. */

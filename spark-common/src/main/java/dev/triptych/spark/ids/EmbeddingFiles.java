@@ -26,6 +26,7 @@ import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.storage.StorageLevel;
 
 /**
  * The folder of a saved model: the Parquet table {@code embeddings}, and {@code model.json}. That
@@ -82,7 +83,7 @@ public record EmbeddingFiles(SparkSession spark, Path folder) {
     }
     files.delete(old, true);
     if (model.isReadFrom(target)) {
-      open(model, table());
+      copyToExecutors(model);
     }
   }
 
@@ -102,6 +103,12 @@ public record EmbeddingFiles(SparkSession spark, Path folder) {
     try {
       metadata.writeTo(folder);
       model.toRows(spark).write().parquet(new Path(folder, TABLE).toString());
+      long found = table().count();
+      require(
+          found == header.numEntries(),
+          "expected a folder that the driver and all executors share, but it has %,d of the %,d embeddings that they wrote; use a URL such as hdfs:///... or a shared mount",
+          found,
+          header.numEntries());
       try (OutputStream out = files().create(new Path(folder, HEADER), false)) {
         out.write(JSON.writeValueAsBytes(stored));
       }
@@ -111,36 +118,54 @@ public record EmbeddingFiles(SparkSession spark, Path folder) {
     }
   }
 
-  /** Opens a model. A large one keeps reading its table from the folder. */
+  /** Opens a model. The driver gets a small one, and the executors a large one. */
   public Embeddings load() throws IOException {
     Embeddings.Header header = readHeader();
-    Dataset<Row> rows = table();
     Column isHead = col("shared");
     if (header.hasFeatures()) {
       isHead = isHead.or(col("column").equalTo(header.columns().get(header.numIdColumns())));
     }
     JavaRDD<EmbeddingTable> pieces =
-        pieces(header.fitsDriver() ? rows : rows.where(isHead), header);
+        pieces(header.fitsDriver() ? table() : table().where(isHead), header);
     EmbeddingTable onDriver =
         EmbeddingTable.concat(ReadFailure.unwrapped(() -> Collect.toList(pieces)), header.width());
-    long found = header.fitsDriver() ? onDriver.size() : rows.count();
+    if (header.fitsDriver()) {
+      requireComplete(onDriver.size(), header);
+      return new Embeddings(header, onDriver);
+    }
+    return copyToExecutors(new Embeddings(header, onDriver));
+  }
+
+  /** The copy outlives the folder, which MLlib deletes before it overwrites a pipeline. */
+  private Embeddings copyToExecutors(Embeddings model) throws IOException {
+    JavaRDD<EmbeddingTable> pieces =
+        pieces(table(), model.header()).setName("embeddings").persist(StorageLevel.DISK_ONLY());
+    try {
+      requireComplete(
+          ReadFailure.unwrapped(() -> pieces.map(piece -> (long) piece.size()).fold(0L, Long::sum)),
+          model.header());
+    } catch (Exception e) { // Spark throws checked exceptions without declaring them.
+      pieces.unpersist(false);
+      throw e;
+    }
+    return model.storedIn(pieces, files().makeQualified(folder));
+  }
+
+  private void requireComplete(long found, Embeddings.Header header) {
     require(
         found == header.numEntries(),
         "%s: expected %,d embeddings, got %,d; the model is incomplete",
         shown(),
         header.numEntries(),
         found);
-    return open(new Embeddings(header, onDriver), rows);
-  }
-
-  private Embeddings open(Embeddings model, Dataset<Row> rows) throws IOException {
-    return model.header().fitsDriver()
-        ? model
-        : model.storedIn(rows, pieces(rows, model.header()), files().makeQualified(folder));
   }
 
   private Dataset<Row> table() {
-    return spark.read().schema(EmbeddingRows.SCHEMA).parquet(new Path(folder, TABLE).toString());
+    return spark
+        .read()
+        .schema(EmbeddingRows.SCHEMA)
+        .option("__globPaths__", false)
+        .parquet(new Path(folder, TABLE).toString());
   }
 
   private static JavaRDD<EmbeddingTable> pieces(Dataset<Row> rows, Embeddings.Header header) {

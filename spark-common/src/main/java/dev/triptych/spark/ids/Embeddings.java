@@ -40,11 +40,14 @@ import scala.Tuple2;
 
 /**
  * The weights of a factorization machine on IDs. The driver keeps and broadcasts a table of up to
- * {@link CostModel#MAX_COLLECTED_WEIGHTS}. Of a larger one it has only the head: the shared entries
- * and the numeric features. Thread-safe.
+ * {@link CostModel#MAX_COLLECTED_WEIGHTS}, or of fewer if its IDs outweigh them. Of a larger one it
+ * has only the head: the shared entries and the numeric features. Thread-safe.
  */
 public final class Embeddings implements Serializable {
   private static final long serialVersionUID = 1L;
+
+  /** An ID and its count take about the room of this many weights. */
+  private static final int KEY_WEIGHTS = 8;
 
   /**
    * All of a model but its entries.
@@ -66,7 +69,7 @@ public final class Embeddings implements Serializable {
     }
 
     boolean fitsDriver() {
-      return numEntries * width < CostModel.MAX_COLLECTED_WEIGHTS;
+      return numEntries * Math.max(width, KEY_WEIGHTS) < CostModel.MAX_COLLECTED_WEIGHTS;
     }
 
     public boolean hasFeatures() {
@@ -78,7 +81,7 @@ public final class Embeddings implements Serializable {
   private final EmbeddingTable onDriver;
 
   // All entries, unless the driver has them.
-  private transient @Nullable Dataset<Row> rows;
+
   private transient @Nullable JavaRDD<EmbeddingTable> pieces;
   private transient @Nullable Path folder;
 
@@ -101,8 +104,7 @@ public final class Embeddings implements Serializable {
     }
     JavaSparkContext context = JavaSparkContext.fromSparkContext(spark.sparkContext());
     JavaRDD<EmbeddingTable> pieces = stored(ids).union(context.parallelize(List.of(head), 1));
-    return new Embeddings(header, head)
-        .storedIn(EmbeddingRows.toRows(spark, pieces, header.columns()), pieces, null);
+    return new Embeddings(header, head).storedIn(pieces, null);
   }
 
   /** Nothing can recompute the pieces, so a cluster keeps them on the disks of two executors. */
@@ -139,14 +141,13 @@ public final class Embeddings implements Serializable {
   }
 
   /**
-   * Sets where all entries of a large table are, in both forms, and returns this.
+   * Sets where all entries of a large table are, and returns this.
    *
-   * @param savedIn null if the executors have them
+   * @param savedIn null if only the executors have them
    */
-  synchronized Embeddings storedIn(
-      Dataset<Row> table, JavaRDD<EmbeddingTable> asPieces, @Nullable Path savedIn) {
+  synchronized Embeddings storedIn(JavaRDD<EmbeddingTable> asPieces, @Nullable Path savedIn) {
     folder = savedIn;
-    rows = table;
+
     pieces = asPieces;
     buckets = null;
     return this;
@@ -163,7 +164,7 @@ public final class Embeddings implements Serializable {
   /** Returns one row for each entry. */
   public synchronized Dataset<Row> toRows(SparkSession spark) {
     if (!header.fitsDriver()) {
-      return present(rows);
+      return EmbeddingRows.toRows(spark, present(pieces), header.columns);
     }
     Broadcast<EmbeddingTable> table = broadcast(spark);
     int size = EmbeddingRows.pieceSize(header.width);
@@ -215,7 +216,8 @@ public final class Embeddings implements Serializable {
   private synchronized JavaRDD<EmbeddingTable> buckets() {
     if (buckets == null) {
       JavaRDD<EmbeddingTable> all = present(pieces);
-      long needed = 1 + header.numEntries * (header.width + 8) / CostModel.MAX_COLLECTED_WEIGHTS;
+      long needed =
+          1 + header.numEntries * (header.width + KEY_WEIGHTS) / CostModel.MAX_COLLECTED_WEIGHTS;
       int count = (int) Math.max(needed, all.context().defaultParallelism());
       buckets =
           IdDictionary.shuffled(

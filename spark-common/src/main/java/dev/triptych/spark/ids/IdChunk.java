@@ -50,6 +50,11 @@ public final class IdChunk implements Serializable {
     return all;
   }
 
+  /** Returns the labels, weights and numeric features. */
+  public ExampleBlock numbers() {
+    return numbers;
+  }
+
   /** Encodes the rows by a dictionary. Other IDs get the feature of their column's shared entry. */
   public ExampleBlock encode(
       IdMap features, IntUnaryOperator shared, int numFeatures, Change change) {

@@ -42,6 +42,27 @@ class SweepIT {
 
   @Test
   @Tag("extended")
+  void nearlyAllFitsOnIdsAreCloseToASimpleModel() {
+    List<Double> ratios = new ArrayList<>();
+    for (long seed = 2000; seed < 2060; seed++) {
+      Subject subject = seed % 2 == 0 ? Subject.FM_CLASSIFIER : Subject.FM_REGRESSOR;
+      Trial trial = new Trial(Problem.draw(seed, subject, Integer.MAX_VALUE));
+      double reference = trial.simpleLoss();
+      MODES.forEach(mode -> ratios.add(trial.lossOnIds(mode) / reference));
+      System.out.println(
+          "SW "
+              + ratios.subList(ratios.size() - 3, ratios.size()).stream()
+                  .map(r -> String.format("%.3f", r))
+                  .toList()
+              + Problem.draw(seed, subject, Integer.MAX_VALUE));
+    }
+
+    assertThat(share(ratios, 1.05)).isGreaterThan(0.93);
+    assertThat(share(ratios, 1.25)).isGreaterThan(0.99);
+  }
+
+  @Test
+  @Tag("extended")
   void everyConvexFitReachesItsMinimum() {
     for (long seed = 1000; seed < 1300; seed++) {
       ConvexTrial trial = ConvexTrial.draw(seed);

@@ -1,15 +1,26 @@
 package dev.triptych.ml.sweep;
 
+import static org.apache.spark.sql.functions.col;
+import static org.apache.spark.sql.functions.udf;
+
+import dev.triptych.ml.EmbeddingEstimator;
+import dev.triptych.ml.classification.EmbeddingClassifier;
+import dev.triptych.ml.regression.EmbeddingRegressor;
 import dev.triptych.ml.sweep.Problem.Example;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.spark.ml.linalg.SparseVector;
 import org.apache.spark.ml.linalg.Vector;
+import org.apache.spark.sql.Column;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
+import org.apache.spark.sql.api.java.UDF1;
+import org.apache.spark.sql.types.DataTypes;
 
 /** Fits models to one problem, and measures their mean loss on its test rows. */
 final class Trial {
@@ -42,6 +53,32 @@ final class Trial {
   /** Returns the loss of a default fit in a mode, or by {@link Subject#MLLIB}. */
   double loss(String mode) {
     return loss(Subject.scores(subject.estimator(mode, numFeatures()).fit(table)));
+  }
+
+  /** The same for the estimator on IDs, to which a categorical problem gives its three levels. */
+  double lossOnIds(String mode) {
+    EmbeddingEstimator<?, ?> estimator =
+        subject.hasClasses() ? new EmbeddingClassifier() : new EmbeddingRegressor();
+    boolean hasLevels = test.get(0).features() instanceof SparseVector;
+    estimator.setIdCols("ids");
+    estimator.setFeaturesCol(hasLevels ? "" : "features");
+    estimator.setMode(mode);
+    estimator.setSeed(1);
+    UDF1<Vector, int[]> levels = features -> hasLevels ? features.toSparse().indices() : new int[0];
+    Column ids =
+        udf(levels, DataTypes.createArrayType(DataTypes.IntegerType)).apply(col("features"));
+    Iterator<Row> scored =
+        estimator
+            .fit(table.withColumn("ids", ids))
+            .transform(subject.table(test).withColumn("ids", ids))
+            .select(subject.hasClasses() ? "rawPrediction" : "prediction")
+            .collectAsList()
+            .iterator();
+    return loss(
+        unused ->
+            subject.hasClasses()
+                ? scored.next().<Vector>getAs(0).apply(1)
+                : scored.next().getDouble(0));
   }
 
   String plan() {
