@@ -39,6 +39,17 @@ public final class Id {
     return set(column, INTEGER, integer);
   }
 
+  /** Becomes equal to another key, whose text it shares. */
+  public void set(Id other) {
+    tag = other.tag;
+    value = other.value;
+    if (isText()) {
+      text = other.text;
+      from = other.from;
+      to = other.to;
+    }
+  }
+
   /** Refers to these UTF-8 bytes, unless they are the decimal form of a long. */
   public Id setText(int column, byte[] utf8) {
     if (setDecimal(column, utf8)) {

@@ -2,6 +2,7 @@ package dev.triptych.core.data;
 
 import java.io.Serializable;
 import java.util.Arrays;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdMap implements Serializable {
   private static final long serialVersionUID = 1L;
+
+  /** The keys to {@link #prefetch} at once. */
+  public static final int TILE = 128;
+
   private static final long HIGH_BITS = -1L << 32;
 
   private int size;
@@ -71,6 +76,46 @@ public final class IdMap implements Serializable {
   public int find(Id key) {
     long[] table = index();
     return (int) table[slotOf(key, Id.hash(key.tag, key.value), table)] - 1;
+  }
+
+  /** Returns the position of each key of another map, or -1. */
+  public int[] findAll(IdMap keys) {
+    return lookUp(keys, this::find);
+  }
+
+  private int[] lookUp(IdMap keys, ToIntFunction<Id> position) {
+    int[] positions = new int[keys.size];
+    long[] hashes = new long[TILE];
+    Id key = new Id();
+    for (int first = 0; first < keys.size; first += TILE) {
+      int count = Math.min(TILE, keys.size - first);
+      for (int k = 0; k < count; k++) {
+        hashes[k] = keys.hashAt(first + k);
+      }
+      prefetch(hashes, count);
+      for (int k = first; k < first + count; k++) {
+        positions[k] = position.applyAsInt(keys.keyAt(k, key));
+      }
+    }
+    return positions;
+  }
+
+  /**
+   * Overlaps the cache misses of looking up the first of these {@linkplain Id#hash hashes}; see
+   * {@link Prefetch}.
+   */
+  public void prefetch(long[] hashes, int count) {
+    long[] table = index();
+    long bits = 0;
+    for (int k = 0; k < count; k++) {
+      bits += table[(int) hashes[k] & (table.length - 1)];
+    }
+    for (int k = 0; size > 0 && k < count; k++) {
+      int stored = (int) table[(int) hashes[k] & (table.length - 1)];
+      int position = stored - Integer.signum(stored);
+      bits += values[position] + tags[position];
+    }
+    Prefetch.consume(bits);
   }
 
   /** Returns the position of a key, which gets the number 0 if it is new. */
@@ -167,10 +212,9 @@ public final class IdMap implements Serializable {
 
   /** Adds the entries of another map. The numbers of a common key are summed. */
   public void addAll(IdMap other) {
-    Id key = new Id();
-    for (int k = 0; k < other.size; k++) {
-      int position = add(other.keyAt(k, key));
-      numbers[position] += other.numbers[k];
+    int[] positions = lookUp(other, this::add);
+    for (int k = 0; k < positions.length; k++) {
+      numbers[positions[k]] += other.numbers[k];
     }
   }
 

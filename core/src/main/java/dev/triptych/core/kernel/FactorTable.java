@@ -1,15 +1,14 @@
 package dev.triptych.core.kernel;
 
 import java.util.Arrays;
-import java.util.List;
 
 /**
- * A float32 copy of the weights of a factorization machine, without its intercept, which takes an
- * AdaGrad step for each row: G ← G + g² and w ← w − αg/(√G + 1). A feature's factors and their sums
- * G lie side by side, so that a step touches few cache lines.
+ * A float32 copy of some features of a factorization machine, which takes an AdaGrad step for each
+ * row: G ← G + g² and w ← w − αg/(√G + 1). A feature's factors and their sums G lie side by side,
+ * so that a step touches few cache lines.
  *
- * <p>A row is the range from..to of two arrays, which hold its features and their values. Not
- * thread-safe, but threads may add the changes of different features at once.
+ * <p>A row is the range from..to of two arrays, which hold the positions of its features in this
+ * table, and their values. Not thread-safe, but threads may read changes at once.
  */
 public final class FactorTable {
   /** Factors are padded with zeros to a multiple of this. */
@@ -18,24 +17,21 @@ public final class FactorTable {
   /** A large array usually begins a cache line, and so do its floats from this one on. */
   private static final int ALIGNED = 12;
 
-  private final int numFeatures;
   private final int numFactors;
   private final int numLinear;
   // A feature has its padded factors and then their sums.
   final int padded;
-  final float[] factors;
+  float[] factors = new float[ALIGNED];
   // A feature has its linear weight and then its sum.
-  final float[] linear;
+  float[] linear = {};
   // By factor, Σ_j x_j v_j of the latest row.
   final float[] rowSums;
 
-  public FactorTable(int numFeatures, int numFactors, boolean hasLinear) {
-    this.numFeatures = numFeatures;
+  /** Creates a table without room. */
+  public FactorTable(int numFactors, boolean hasLinear) {
     this.numFactors = numFactors;
     this.numLinear = hasLinear ? 1 : 0;
     this.padded = stride(numFactors) / 2 - 1;
-    this.factors = new float[Math.addExact(ALIGNED, Math.multiplyExact(numFeatures, 2 * padded))];
-    this.linear = new float[2 * numFeatures];
     this.rowSums = new float[padded];
   }
 
@@ -49,75 +45,70 @@ public final class FactorTable {
     return ALIGNED + feature * 2 * padded;
   }
 
+  /** Returns the features that it has room for. */
+  public int capacity() {
+    return linear.length / 2;
+  }
+
+  /** Makes room for so many features. */
+  public void grow(int capacity) {
+    factors =
+        Arrays.copyOf(factors, Math.addExact(ALIGNED, Math.multiplyExact(capacity, 2 * padded)));
+    linear = Arrays.copyOf(linear, 2 * capacity);
+  }
+
   /**
-   * Copies each feature's linear weight, if any, and its factors.
+   * Copies a feature from an array, which has its linear weight, if any, its factors, and then the
+   * roots of their sums.
    *
-   * @param unit the value in {@code sums} that becomes 1
+   * @param scale multiplies the roots
    */
-  public void set(double[] weights, double[] sums, double unit) {
-    double scale = 1 / unit;
-    for (int feature = 0; feature < numFeatures; feature++) {
-      int at = feature * (numLinear + numFactors);
-      int entry = entry(feature);
-      linear[2 * feature] = (float) (numLinear * weights[at]);
-      linear[2 * feature + 1] = (float) (numLinear * sums[at] * scale);
-      for (int f = 0; f < numFactors; f++) {
-        factors[entry + f] = (float) weights[at + numLinear + f];
-        factors[entry + padded + f] = (float) (sums[at + numLinear + f] * scale);
-      }
+  public void set(int feature, float[] source, int at, double scale) {
+    int width = numLinear + numFactors;
+    if (numLinear > 0) {
+      linear[2 * feature] = source[at];
+      linear[2 * feature + 1] = squared(scale, source[at + width]);
+    }
+    int entry = entry(feature);
+    for (int f = 0, j = at + numLinear; f < numFactors; f++, j++) {
+      factors[entry + f] = source[j];
+      factors[entry + padded + f] = squared(scale, source[j + width]);
+    }
+  }
+
+  private static float squared(double scale, float root) {
+    float scaled = (float) (scale * root);
+    return scaled * scaled;
+  }
+
+  /**
+   * Adds the change of a feature's weights and then of their sums since it was {@linkplain #set
+   * set} from this source.
+   */
+  public void addChange(int feature, float[] source, int at, double scale, float[] change) {
+    int width = numLinear + numFactors;
+    if (numLinear > 0) {
+      change[0] += linear[2 * feature] - source[at];
+      change[width] += linear[2 * feature + 1] - squared(scale, source[at + width]);
+    }
+    int entry = entry(feature);
+    for (int f = 0, p = numLinear; f < numFactors; f++, p++) {
+      change[p] += factors[entry + f] - source[at + p];
+      change[width + p] += factors[entry + padded + f] - squared(scale, source[at + width + p]);
     }
   }
 
   /**
-   * Adds the mean change of some copies to the vectors that they were {@linkplain #set set} to, for
-   * the features first..end. What no copy has changed keeps all its digits. The copies must be set
-   * again afterward.
+   * Reads the first features of an array, so that their cache misses overlap. The result means
+   * nothing.
    */
-  public static void addChange(
-      FactorTable[] copies, int first, int end, double[] weights, double[] sums, double unit) {
-    FactorTable mean = copies[0];
-    if (copies.length > 1) {
-      average(
-          Arrays.stream(copies).map(copy -> copy.factors).toList(),
-          mean.entry(first),
-          mean.entry(end));
-      average(Arrays.stream(copies).map(copy -> copy.linear).toList(), 2 * first, 2 * end);
+  public long touch(int[] features, int count) {
+    long bits = 0;
+    for (int k = 0; k < count; k++) {
+      bits += Float.floatToRawIntBits(linear[2 * features[k]]);
+      bits += Float.floatToRawIntBits(factors[entry(features[k]) + 2 * padded - 1]);
     }
-    mean.addChange(first, end, weights, sums, unit);
-  }
-
-  /** Leaves the mean in the first copy. Equal values stay exact, because it sums differences. */
-  private static void average(List<float[]> copies, int from, int to) {
-    float[] mean = copies.get(0);
-    float[] differences = copies.get(1);
-    for (int k = from; k < to; k++) {
-      differences[k] -= mean[k];
-    }
-    for (float[] other : copies.subList(2, copies.size())) {
-      for (int k = from; k < to; k++) {
-        differences[k] += other[k] - mean[k];
-      }
-    }
-    float share = 1f / copies.size();
-    for (int k = from; k < to; k++) {
-      mean[k] += share * differences[k];
-    }
-  }
-
-  private void addChange(int first, int end, double[] weights, double[] sums, double unit) {
-    double scale = 1 / unit;
-    for (int feature = first; feature < end; feature++) {
-      int at = feature * (numLinear + numFactors);
-      int entry = entry(feature);
-      if (numLinear > 0) {
-        weights[at] += linear[2 * feature] - (float) weights[at];
-        sums[at] += unit * (linear[2 * feature + 1] - (float) (sums[at] * scale));
-      }
-      for (int f = 0, j = at + numLinear; f < numFactors; f++, j++) {
-        weights[j] += factors[entry + f] - (float) weights[j];
-        sums[j] += unit * (factors[entry + padded + f] - (float) (sums[j] * scale));
-      }
-    }
+    return bits;
   }
 
   /** Returns the score of a row. */

@@ -1,7 +1,6 @@
 package dev.triptych.core.plan;
 
-import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.kernel.FactorTable;
+import dev.triptych.core.training.FactorCopy;
 import dev.triptych.core.training.ModelReplica;
 import dev.triptych.core.training.WeightTable;
 import java.util.Arrays;
@@ -180,12 +179,6 @@ public record ReplicaCosts(
         : 2 + 0.5 * (double) numHiddenWeights / numWeights();
   }
 
-  /** Returns true if a replica has room for the copies of fused steps, each in one array. */
-  boolean holdsCopies(int numReplicas, int cores) {
-    return ModelReplica.numVectorsOfCopies(cores, width) <= gradientsInHeap(numReplicas)
-        && (long) numFeatures * FactorTable.stride(width) <= ExampleBlock.MAX_ENTRIES;
-  }
-
   /** Returns the copies of the weights besides the gradients: state, messages and one snapshot. */
   private double numVectors(int numReplicas) {
     return family.isSync() ? 7 : family.usesServers() ? 4 + 10 * sentShare(numReplicas) : 9;
@@ -217,6 +210,7 @@ public record ReplicaCosts(
     return perExecutor(numReplicas)
         * (keepsTable
             ? tableBytes(numReplicas)
+                + cores * FactorCopy.bytes(numFeatures, width - 1) / numWeights()
             : (numVectors(numReplicas) + numGradients(cores) * vectorsPerGradient()) * Double.BYTES)
         * numWeights();
   }

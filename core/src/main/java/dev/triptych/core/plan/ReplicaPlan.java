@@ -61,9 +61,6 @@ public record ReplicaPlan(
   /** In each epoch. With fewer averages, the copies of fused steps drift apart. */
   private static final double AVERAGES_PER_CORE = 4;
 
-  /** Fused steps on this many values save the time that copying and averaging a feature takes. */
-  private static final double VALUES_PER_COPIED_FEATURE = 8;
-
   static ReplicaPlan of(
       Replicas replicas,
       Safeguards safeguards,
@@ -188,7 +185,7 @@ public record ReplicaPlan(
   }
 
   /**
-   * Returns the mini-batches between two averages of the cores' copies, or 0 if copies do not pay.
+   * Returns the mini-batches between two averages of the cores' copies, or 0 if there are too few.
    */
   private static int fusedSteps(Replicas replicas, DataSummary data, int batchSize, int numSteps) {
     int count = replicas.count().value();
@@ -196,13 +193,7 @@ public record ReplicaPlan(
     double stepsPerEpoch = (double) data.numRows() / count / batchSize;
     double perRound =
         cores == 1 ? 1 : Math.ceil(AVERAGES_PER_CORE * cores * numSteps / stepsPerEpoch - 0.1);
-    int interval = (int) Math.ceil(numSteps / Math.max(1, perRound));
-    double values = data.valuesPerRow() * batchSize * interval / cores;
-    return perRound <= numSteps
-            && values >= VALUES_PER_COPIED_FEATURE * data.numFeatures()
-            && replicas.costs().holdsCopies(count, cores)
-        ? interval
-        : 0;
+    return perRound <= numSteps ? (int) Math.ceil(numSteps / Math.max(1, perRound)) : 0;
   }
 
   /** Within a process, finding most of the weights takes longer than copying all of them. */
@@ -292,7 +283,7 @@ public record ReplicaPlan(
                         : text(
                             "; the cores average their copies every %,d %s",
                             fusedSteps, fusedSteps == 1 ? "step" : "steps")),
-                "the model is small beside its rows"));
+                "a row uses few of the features"));
     Resources resources = replicas.costs().resources();
     return Stream.concat(
             lines.stream().limit(fusedSteps > 0 ? 3 : 2),

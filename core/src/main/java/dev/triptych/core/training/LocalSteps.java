@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * @param isSparse whether it pays to track the features that a mini-batch touches
  * @param sendsKeys whether it pays to exchange only the weights that a round touches
  * @param fusedSteps 0 for one update per mini-batch. Otherwise each core updates its own copy after
- *     every row, and the copies are averaged after so many mini-batches
+ *     every row, and the copies are averaged after at most so many mini-batches
  */
 public record LocalSteps(
     Steps steps,
@@ -65,14 +65,14 @@ public record LocalSteps(
 
   @Override
   public LocalTrainer open(Objective objective, BatchStream batches, Cores lent) {
-    return keepsTable(objective)
-        ? new TableReplica(objective, this, lent)
+    return keepsTable(objective) && fusedSteps == 0
+        ? new TableReplica(objective, this, lent, new TableGradientStep(objective, this, lent))
         : trainers.create(objective, this, batches, lent);
   }
 
   @Override
   public boolean keepsTable(Objective objective) {
-    return fusedSteps == 0 && !changesAll(objective) && trainers.allowsTable(objective);
+    return !changesAll(objective) && trainers.allowsTable(objective);
   }
 
   /** Returns the step size after some epochs, with its gain. */
@@ -102,9 +102,7 @@ public record LocalSteps(
 
   @Override
   public int numVectors(int weightsPerFeature) {
-    return fusedSteps > 0
-        ? ModelReplica.numVectorsOfCopies(cores, weightsPerFeature)
-        : ModelReplica.numFullGradients(cores, isSparse, weightsPerFeature);
+    return ModelReplica.numFullGradients(cores, isSparse, weightsPerFeature);
   }
 
   @Override

@@ -2,7 +2,6 @@ package dev.triptych.core.training;
 
 import dev.triptych.core.data.BatchStream;
 import dev.triptych.core.data.ExampleBlock;
-import dev.triptych.core.kernel.FactorTable;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.model.SparseWeights;
@@ -31,13 +30,11 @@ public final class ModelReplica implements LocalTrainer {
   /** Trains on one mini-batch. */
   public interface Step {
     /**
-     * Changes the weights and the optimizer's sums, at the latest in {@link #endRound}.
+     * Changes the weights and the optimizer's sums.
      *
      * @param update the number of this step, from 1
      */
     void take(List<BatchPart> parts, double[] weights, double[] sums, double stepSize, long update);
-
-    default void endRound(double[] weights, double[] sums) {}
   }
 
   /** Creates a replica, which uses the model's own gradient if {@code shared} is null. */
@@ -60,12 +57,6 @@ public final class ModelReplica implements LocalTrainer {
    */
   public static int numFullGradients(int cores, boolean isSparse, int weightsPerFeature) {
     return isSparse && weightsPerFeature > 1 ? 1 : cores;
-  }
-
-  /** Returns the vectors of all weights that are as large as the copies of fused steps. */
-  public static int numVectorsOfCopies(int cores, int weightsPerFeature) {
-    int floats = FactorTable.stride(Math.max(1, weightsPerFeature - 1));
-    return (int) Math.ceil(cores * floats / 2.0 / weightsPerFeature);
   }
 
   @Override
@@ -128,7 +119,6 @@ public final class ModelReplica implements LocalTrainer {
         round,
         numRounds,
         (parts, stepSize, update) -> step.take(parts, weights, sums, stepSize, update));
-    step.endRound(weights, sums);
   }
 
   /** A {@link Step} on weights of its own. */

@@ -75,12 +75,18 @@ public final class WeightTable implements Serializable {
     return new Slice(sharedWeights, sharedSums, scratch);
   }
 
-  private int offsetOf(int feature) {
+  /** Returns the live array that has a feature's row. */
+  float[] pageOf(int feature) {
+    return pages[feature >> pageBits];
+  }
+
+  /** Returns where that row begins. */
+  int offsetOf(int feature) {
     return (feature & ((1 << pageBits) - 1)) * 2 * width;
   }
 
   /** Overlaps the cache misses of some rows; see {@link Prefetch}. */
-  private void prefetch(int[] features, int from, int to) {
+  void prefetch(int[] features, int from, int to) {
     long bits = 0;
     for (int k = from; k < to; k++) {
       float[] page = pages[features[k] >> pageBits];

@@ -57,6 +57,15 @@ class IdMapPropertyTest {
         (text, count) -> assertThat(map.numberAt(keys.indexOf(text))).isEqualTo(count));
   }
 
+  @Property(tries = 100, seed = "4")
+  void manyKeysAreFoundLikeSingleOnes(@ForAll("texts") List<String> texts) {
+    IdMap all = counted(texts);
+    IdMap some = counted(texts.subList(texts.size() / 2, texts.size()));
+
+    assertThat(some.findAll(all))
+        .containsExactly(keys(all).stream().mapToInt(keys(some)::indexOf).toArray());
+  }
+
   @Property(tries = 100, seed = "2")
   void theOrderDependsNeitherOnInsertionNorOnBuckets(@ForAll("texts") List<String> texts) {
     List<String> reversed = new ArrayList<>(texts);

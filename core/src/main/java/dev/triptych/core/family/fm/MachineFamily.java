@@ -29,7 +29,7 @@ import dev.triptych.core.training.Cores;
 import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.LocalSteps;
 import dev.triptych.core.training.LocalTrainer;
-import dev.triptych.core.training.ModelReplica;
+import dev.triptych.core.training.TableReplica;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
@@ -138,7 +138,7 @@ record MachineFamily(FactorizationMachine model) implements ModelFamily {
       return ModelFamily.super.replica(objective, local, batches, cores);
     }
     SmoothedAdaGrad rule = (SmoothedAdaGrad) local.steps().optimizer();
-    return new ModelReplica(objective, local, cores, new FusedStep(model, rule, local, cores));
+    return new TableReplica(objective, local, cores, new FusedStep(model, rule, local, cores));
   }
 
   @Override
