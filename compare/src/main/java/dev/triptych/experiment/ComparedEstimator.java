@@ -209,6 +209,10 @@ public final class ComparedEstimator {
     }
   }
 
+  Dataset<Row> allRows() {
+    return table;
+  }
+
   /** Returns the rows that score the whole fits, or null to hold out some. */
   @Nullable Dataset<Row> test() {
     return test;

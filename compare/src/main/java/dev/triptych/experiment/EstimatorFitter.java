@@ -113,10 +113,11 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
   public void requireRoom(Setup setup, LoadedProblem loaded) {
     Mode mode = setup.variant().mode();
     if (compared.given() instanceof EmbeddingEstimator
-        && loaded.objective().model().numParameters() > CostModel.MAX_COLLECTED_WEIGHTS
+        && loaded.objective().model().numParameters()
+            > loadedShare * CostModel.MAX_COLLECTED_WEIGHTS
         && mode != Mode.ASYNC) {
       String unused =
-          adapted(compared.call(mode, params(setup), experiment), loadedShare).explain(rows);
+          adapted(compared.call(mode, params(setup), experiment), 1).explain(compared.allRows());
     }
   }
 

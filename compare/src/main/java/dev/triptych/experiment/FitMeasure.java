@@ -23,6 +23,8 @@ import java.util.Objects;
 import java.util.Optional;
 import org.apache.commons.collections4.ListUtils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Times whole fits, from the call to the model. Each candidate warms up on most rows of a sample,
@@ -47,6 +49,11 @@ final class FitMeasure implements Trials.Measure {
   private static final double CONTENDING_RATIO = 1.3;
 
   private static final double SETTLED_SPEEDUP = 1.1;
+
+  /** Of the remaining time, for finding out whether a mode has room for all rows. */
+  private static final double CHECK_SHARE = 0.25;
+
+  private static final Logger LOG = LoggerFactory.getLogger(FitMeasure.class);
 
   /** What is known of one candidate. */
   private static final class Entry {
@@ -116,11 +123,11 @@ final class FitMeasure implements Trials.Measure {
     Map<Entry, TrainingRun> runs = warmUpOnFirstSample();
     time.allowOverrun(false);
     time.expectRound(sizes.measured(share));
+    if (share < 1 || problem.notes().sample() != null) {
+      runs.keySet().removeIf(this::lacksRoom);
+    }
     for (Double next = nextShare(); next != null && grow(next, runs); ) {
       next = nextShare();
-    }
-    if (share < 1) {
-      runs.keySet().removeIf(this::lacksRoom);
     }
     // The baseline and further layouts do not limit the sample.
     Deque<Entry> waiting =
@@ -235,7 +242,14 @@ final class FitMeasure implements Trials.Measure {
 
   /** Forgets a mode that could fit only the sample, and returns true then. */
   private boolean lacksRoom(Entry entry) {
-    trials.check(entry.variant, time.secondsLeft(), () -> fitter.requireRoom(entry.setup, problem));
+    if (!trials.check(
+        entry.variant,
+        CHECK_SHARE * time.secondsLeft(),
+        () -> fitter.requireRoom(entry.setup, problem))) {
+      LOG.warn(
+          "the budget was too short to count the IDs of all rows; explain tells whether {} has room for them",
+          entry.variant.label());
+    }
     boolean isRefused = log.hasFailed(entry.variant);
     if (isRefused) {
       forget(entry);

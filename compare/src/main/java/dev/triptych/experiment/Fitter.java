@@ -49,7 +49,9 @@ interface Fitter {
   /** Lays out those rows for runs that share them. The caller closes the result. */
   LoadedProblem sampled();
 
-  /** Throws if a fit of all loaded rows would be refused, although those of samples are not. */
+  /**
+   * Throws if a fit of all of the user's rows would be refused, although one of a sample is not.
+   */
   default void requireRoom(Setup setup, LoadedProblem loaded) {}
 
   /** Fits once; the repetition is added to the seed. */

@@ -178,8 +178,8 @@ final class Trials {
     return null;
   }
 
-  /** Fails a variant if a check throws within these seconds. */
-  void check(Variant variant, double seconds, Runnable check) {
+  /** Fails a variant if a check throws. Returns false if these seconds did not suffice. */
+  boolean check(Variant variant, double seconds, Runnable check) {
     try {
       within(
           seconds,
@@ -188,10 +188,11 @@ final class Trials {
             return true;
           });
     } catch (TimeBudget.Expired e) {
-      LOG.debug("no time to check {}", variant.label());
+      return false;
     } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
       log.fail(variant, e);
     }
+    return true;
   }
 
   /**

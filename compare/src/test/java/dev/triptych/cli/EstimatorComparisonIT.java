@@ -201,6 +201,26 @@ class EstimatorComparisonIT {
   }
 
   @Test
+  @Tag("extended")
+  void onlyAsyncIsAdvisedIfTheOthersHaveRoomOnlyForASample() {
+    Dataset<Row> log =
+        SparkSessions.local()
+            .range(0, 100_000, 1, 2)
+            .selectExpr("pmod(hash(id), 9) AS ad", "id AS event", "int(ad < 4) AS label");
+    var estimator =
+        new EmbeddingClassifier()
+            .setIdCols("ad", "event")
+            .setMinCount(1)
+            .setFactorSize(400)
+            .setMaxIter(2);
+
+    Comparison done = Comparison.run(log, estimator, List.of("--budget=40s", "--no-control"));
+
+    assertThat(done.failures()).containsOnlyKeys("sync", "gossip");
+    assertThat(done.toString()).contains("Use async", "mode sync keeps all 40,");
+  }
+
+  @Test
   void word2VecIsRankedByHeldOutPairs() {
     Dataset<Row> sentences =
         SparkSessions.local()

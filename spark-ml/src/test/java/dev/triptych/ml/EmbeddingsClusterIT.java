@@ -9,8 +9,11 @@ import dev.triptych.ml.regression.EmbeddingRegressionModel;
 import dev.triptych.ml.regression.EmbeddingRegressor;
 import dev.triptych.testing.Breakpoint;
 import dev.triptych.testing.ExecutorProcesses;
+import dev.triptych.testing.JavaProcess;
 import dev.triptych.testing.SharedCluster;
+import dev.triptych.testing.SparkSessions;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -18,6 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Models on IDs that are too large for the driver. */
 @Timeout(600)
@@ -27,8 +32,12 @@ class EmbeddingsClusterIT {
 
   @TempDir Path folder;
 
-  /** Each event is an ID of its own. The label has a deviation of 200. */
   private Dataset<Row> log(long numRows) {
+    return log(spark, numRows);
+  }
+
+  /** Each event is an ID of its own. The label has a deviation of 200. */
+  private static Dataset<Row> log(SparkSession spark, long numRows) {
     return spark
         .range(0, numRows, 1, 4)
         .selectExpr("string(id) AS event", "pmod(hash(id), 7) AS ad", "100 * ad AS label");
@@ -57,14 +66,46 @@ class EmbeddingsClusterIT {
     assertThat(error(EmbeddingRegressionModel.load(folder + "/model"))).isLessThan(40);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Tag("extended")
-  void aFitSurvivesTheLossOfAllExecutors() {
+  void aFitSurvivesTheLossOfOneServerOrOfAll(boolean ofAll) {
     EmbeddingRegressionModel model;
-    try (var unused = Breakpoint.atValidation(1, ExecutorProcesses::killAll)) {
+    try (var unused =
+        Breakpoint.atValidation(
+            1, ofAll ? ExecutorProcesses::killAll : ExecutorProcesses::killFirst)) {
       model = regressor(220).setMaxIter(2).fit(log(20_000));
     }
 
+    assertThat(error(model)).isLessThan(40);
+  }
+
+  private static EmbeddingRegressor checkpointing(String directory) {
+    return regressor(220)
+        .setMaxIter(3)
+        .setCheckpointDir(directory)
+        .setResumeFrom(directory)
+        .setCheckpointSeconds(0.001);
+  }
+
+  /** A driver that is killed at its first checkpoint. */
+  public static void main(String[] arguments) {
+    try (var unused = Breakpoint.atCheckpoint(1, () -> Runtime.getRuntime().halt(137))) {
+      checkpointing(arguments[0]).fit(log(SparkSessions.local(), 20_000));
+    }
+  }
+
+  @Test
+  @Tag("extended")
+  void aFitResumesAfterItsDriverWasKilled() throws Exception {
+    try (JavaProcess driver =
+        JavaProcess.of("driver", getClass().getName()).arguments(folder.toString()).start()) {
+      assertThat(driver.awaitExit(Duration.ofSeconds(200))).as(driver.output()).isEqualTo(137);
+    }
+
+    EmbeddingRegressionModel model = checkpointing(folder.toString()).fit(log(20_000));
+
+    assertThat(RunSummary.of(model).run().settings()).containsEntry("resumed", "yes");
     assertThat(error(model)).isLessThan(40);
   }
 

@@ -74,7 +74,7 @@ class EmbeddingsIT {
   }
 
   /** Computes the scores from the table, pair by pair. */
-  private static double[] byFormula(EmbeddingModel<?> model, Dataset<Row> rows) {
+  static double[] byFormula(EmbeddingModel<?> model, Dataset<Row> rows) {
     Map<List<?>, Row> table = new HashMap<>();
     for (Row entry : model.embeddings().collectAsList()) {
       table.put(Arrays.asList(entry.get(0), entry.get(1), entry.get(5)), entry);
@@ -120,7 +120,7 @@ class EmbeddingsIT {
     return sum;
   }
 
-  private static double[] predictions(EmbeddingModel<?> model, Dataset<Row> rows) {
+  static double[] predictions(EmbeddingModel<?> model, Dataset<Row> rows) {
     return model.transform(rows).select("prediction").collectAsList().stream()
         .mapToDouble(row -> row.getDouble(0))
         .toArray();

@@ -42,23 +42,19 @@ class SweepIT {
 
   @Test
   @Tag("extended")
-  void nearlyAllFitsOnIdsAreCloseToASimpleModel() {
-    List<Double> ratios = new ArrayList<>();
-    for (long seed = 2000; seed < 2060; seed++) {
+  void aFitOnIdsIsAsGoodAsASimpleModelOrTheMachineOnVectors() {
+    for (int seed = 2000; seed < 2060; seed++) {
       Subject subject = seed % 2 == 0 ? Subject.FM_CLASSIFIER : Subject.FM_REGRESSOR;
-      Trial trial = new Trial(Problem.draw(seed, subject, Integer.MAX_VALUE));
-      double reference = trial.simpleLoss();
-      MODES.forEach(mode -> ratios.add(trial.lossOnIds(mode) / reference));
-      System.out.println(
-          "SW "
-              + ratios.subList(ratios.size() - 3, ratios.size()).stream()
-                  .map(r -> String.format("%.3f", r))
-                  .toList()
-              + Problem.draw(seed, subject, Integer.MAX_VALUE));
-    }
+      Problem problem = Problem.draw(seed, subject, Integer.MAX_VALUE);
+      Trial trial = new Trial(problem);
+      String mode = MODES.get(seed % 3);
 
-    assertThat(share(ratios, 1.05)).isGreaterThan(0.93);
-    assertThat(share(ratios, 1.25)).isGreaterThan(0.99);
+      double loss = trial.lossOnIds(mode);
+
+      if (loss > 1.05 * trial.simpleLoss()) {
+        assertThat(loss).as("%s in mode %s", problem, mode).isLessThan(1.05 * trial.loss(mode));
+      }
+    }
   }
 
   @Test

@@ -64,6 +64,7 @@ final class Trial {
     estimator.setFeaturesCol(hasLevels ? "" : "features");
     estimator.setMode(mode);
     estimator.setSeed(1);
+    estimator.setMinCount(1); // The simple model also has a weight for every level.
     UDF1<Vector, int[]> levels = features -> hasLevels ? features.toSparse().indices() : new int[0];
     Column ids =
         udf(levels, DataTypes.createArrayType(DataTypes.IntegerType)).apply(col("features"));
