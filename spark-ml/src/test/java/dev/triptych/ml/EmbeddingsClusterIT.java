@@ -66,6 +66,12 @@ class EmbeddingsClusterIT {
     assertThat(error(EmbeddingRegressionModel.load(folder + "/model"))).isLessThan(40);
   }
 
+  @Test
+  @Tag("extended")
+  void aLargeModelFromTheDriverScoresOnTheExecutors() {
+    assertThat(error(regressor(220).setMode("sync").setMaxIter(2).fit(log(20_000)))).isLessThan(40);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("extended")

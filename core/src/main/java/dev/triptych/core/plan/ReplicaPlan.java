@@ -165,7 +165,8 @@ public record ReplicaPlan(
         sendsAll
             ? 1
             : sentShare(
-                touchedShare(work, rowsPerMessage), replicas.handOverArrays(safeguards.request())),
+                touchedShare(work, replicas.costs(), rowsPerMessage),
+                replicas.handOverArrays(safeguards.request())),
         canFuse ? fusedSteps(replicas, data, batch.value(), numSteps.value()) : 0,
         merge,
         data.numRows());
@@ -201,8 +202,14 @@ public record ReplicaPlan(
     return handsOver && touched > 0.5 ? 1 : touched;
   }
 
-  private static double touchedShare(Workload work, double numRows) {
+  private static double touchedShare(Workload work, ReplicaCosts costs, double numRows) {
     FeatureStatistics features = work.data().features();
+    ReplicaCosts.TouchedFeatures counted = costs.touched();
+    if (features == null && counted != null && !counted.counts().isEmpty()) {
+      // A sample of a few thousand rows misses a long tail.
+      return counted.share(
+          numRows / (double) costs.numRows(), costs.numStored(), costs.numFeatures());
+    }
     double touched =
         features == null || features.numFeatures() == 0
             ? Messages.touchedFeatures(work.sample(), numRows)

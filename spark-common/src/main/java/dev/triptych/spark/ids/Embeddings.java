@@ -108,7 +108,9 @@ public final class Embeddings implements Serializable {
   }
 
   /** Nothing can recompute the pieces, so a cluster keeps them on the disks of two executors. */
-  private static JavaRDD<EmbeddingTable> stored(JavaRDD<EmbeddingTable> pieces) {
+  private static JavaRDD<EmbeddingTable> stored(JavaRDD<EmbeddingTable> source) {
+    // A checkpoint keeps its own function, and the source's may refer to a destroyed broadcast.
+    JavaRDD<EmbeddingTable> pieces = source.map(piece -> piece);
     SparkContext spark = pieces.context();
     boolean hasPeers = !spark.isLocal() && spark.getExecutorIds().size() > 1;
     pieces.setName("embeddings");

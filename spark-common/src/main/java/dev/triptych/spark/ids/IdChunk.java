@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.spark.ml.linalg.SparseVector;
 import org.apache.spark.sql.catalyst.InternalRow;
 import org.jspecify.annotations.Nullable;
@@ -58,13 +59,15 @@ public final class IdChunk implements Serializable {
   /** Encodes the rows by a dictionary. Other IDs get the feature of their column's shared entry. */
   public ExampleBlock encode(
       IdMap features, IntUnaryOperator shared, int numFeatures, Change change) {
-    return encode(
-        id -> {
-          int position = features.find(id);
-          return position < 0 ? shared.applyAsInt(id.column()) : (int) features.numberAt(position);
-        },
-        numFeatures,
-        change);
+    int[] featureOf = features.findAll(counts);
+    Id key = new Id();
+    Arrays.setAll(
+        featureOf,
+        k ->
+            featureOf[k] < 0
+                ? shared.applyAsInt(counts.keyAt(k, key).column())
+                : (int) features.numberAt(featureOf[k]));
+    return encode(featureOf, numFeatures, change);
   }
 
   /**
@@ -76,6 +79,10 @@ public final class IdChunk implements Serializable {
     Id key = new Id();
     int[] featureOf = new int[counts.size()];
     Arrays.setAll(featureOf, k -> feature.applyAsInt(counts.keyAt(k, key)));
+    return encode(featureOf, numFeatures, change);
+  }
+
+  private ExampleBlock encode(int[] featureOf, int numFeatures, Change change) {
     ExampleBlock rest = change.apply(numbers);
     int numRows = rest.numRows();
     int[] starts = new int[numRows + 1];
@@ -161,6 +168,11 @@ public final class IdChunk implements Serializable {
     private int[] codes = new int[1 << 12];
     private int end;
 
+    // The IDs whose codes follow the end, once a tile of them has been looked up.
+    private final Id[] waiting = Stream.generate(Id::new).limit(IdMap.TILE).toArray(Id[]::new);
+    private final long[] hashes = new long[IdMap.TILE];
+    private int numWaiting;
+
     /** Reuses the room of a map. */
     Builder(Reader reader, IdMap ids) {
       this.reader = reader;
@@ -170,10 +182,22 @@ public final class IdChunk implements Serializable {
 
     @Override
     public void accept(Id key) {
-      if (end == codes.length) {
-        codes = Arrays.copyOf(codes, 2 * end);
+      hashes[numWaiting] = key.hash();
+      waiting[numWaiting++].set(key);
+      if (numWaiting == waiting.length) {
+        lookUp();
       }
-      codes[end++] = ids.add(key);
+    }
+
+    private void lookUp() {
+      if (end + numWaiting > codes.length) {
+        codes = Arrays.copyOf(codes, 2 * codes.length);
+      }
+      ids.prefetch(hashes, numWaiting);
+      for (int k = 0; k < numWaiting; k++) {
+        codes[end++] = ids.add(waiting[k]);
+      }
+      numWaiting = 0;
     }
 
     @Nullable IdChunk fill(Iterator<InternalRow> rows) {
@@ -183,12 +207,16 @@ public final class IdChunk implements Serializable {
       while (!isFull() && rows.hasNext()) {
         InternalRow row = rows.next();
         if (addNumbers(row)) {
-          int first = end;
+          int first = end + numWaiting;
           reader.columns.forEach(row, key, this);
-          end = mayRepeat ? IdColumns.distinct(codes, first, end) : end;
-          offsets.add(end);
+          if (mayRepeat) {
+            lookUp();
+            end = IdColumns.distinct(codes, first, end);
+          }
+          offsets.add(end + numWaiting);
         }
       }
+      lookUp();
       return numbers.numRows() == 0 ? null : build(offsets.build().toArray());
     }
 

@@ -204,12 +204,14 @@ public final class IdDictionary implements AutoCloseable {
             answered.clear();
           }
           IdMap asked = question.ids;
+          int[] positions = known.findAll(asked);
           IntStream.Builder found = IntStream.builder();
           for (int k = 0; k < asked.size(); k++) {
-            int position = known.find(asked.keyAt(k, key));
+            int position = positions[k];
             if (position >= 0 && !answered.get(position)) {
               answered.set(position);
-              asked.setNumber(k, (long) position + numbering.shifts[bucket][key.column()]);
+              asked.setNumber(
+                  k, (long) position + numbering.shifts[bucket][asked.keyAt(k, key).column()]);
               found.add(k);
             }
           }

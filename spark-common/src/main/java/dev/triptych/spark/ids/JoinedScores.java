@@ -13,7 +13,6 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.apache.commons.collections4.IteratorUtils;
 import org.apache.commons.collections4.iterators.PeekingIterator;
 import org.apache.spark.Partitioner;
@@ -101,7 +100,6 @@ record JoinedScores(
   private Iterator<Tuple2<Long, Parcel>> answer(
       Iterator<EmbeddingTable> pieces, Iterator<Parcel> questions) {
     EmbeddingTable bucket = EmbeddingTable.concat(IteratorUtils.toList(pieces), header.width());
-    Id key = new Id();
     return IteratorUtils.transformedIterator(
         questions,
         parcel -> {
@@ -109,8 +107,7 @@ record JoinedScores(
           parcel.asked = null;
           parcel.found =
               bucket.pick(
-                  IntStream.range(0, asked.size())
-                      .map(k -> bucket.counts().find(asked.keyAt(k, key)))
+                  Arrays.stream(bucket.counts().findAll(asked))
                       .filter(position -> position >= 0)
                       .toArray());
           return new Tuple2<>(parcel.chunk, parcel);
