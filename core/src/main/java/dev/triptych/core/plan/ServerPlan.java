@@ -6,6 +6,8 @@ import static dev.triptych.core.plan.Choice.text;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.training.Decision;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param hasBackups whether each shard has a copy on another executor
  * @param serverBytes on the driver, or on each executor
  * @param minServers the fewest whose heaps hold the shards, because busy executors may start none
+ * @param avoided the slow executors, if the others have room for all shards
  */
 public record ServerPlan(
     Choice<Boolean> areOnExecutors,
     int numShards,
     Choice<Boolean> hasBackups,
     double serverBytes,
-    int minServers) {
+    int minServers,
+    Set<String> avoided) {
 
   /** The share of its process's heap that a server may take. */
   private static final double HEAP_SHARE = 0.5;
@@ -65,9 +69,19 @@ public record ServerPlan(
                     : plan.steps().outgrowsDriverLink(plan.request(), work, resources)
                         ? new Choice<>(true, "the driver's link would be the limit")
                         : new Choice<>(false, "its link and heap suffice");
+    // Every worker waits for every shard.
+    Set<String> slow =
+        resources.speeds().slow().stream()
+            .map(ExecutorSpeeds.Executor::id)
+            .collect(Collectors.toSet());
+    Set<String> avoided =
+        place.value() && bytes <= (numExecutors - slow.size()) * onExecutor ? slow : Set.of();
+    int numServers = numExecutors - avoided.size();
     int numShards =
-        savedShards != null ? savedShards : place.value() ? usefulShards(work, resources) : 1;
-    double share = place.value() ? shareOfExecutor(numShards, resources) : 1;
+        savedShards != null
+            ? savedShards
+            : place.value() ? usefulShards(work, resources, numServers) : 1;
+    double share = place.value() ? shareOfExecutor(numShards, numServers) : 1;
     require(
         !usesAll || least * share <= (place.value() ? onExecutor : onDriver),
         "the parameter servers cannot hold %,d weights and their optimizer state in half of the heap; raise %s to %dm%s",
@@ -76,7 +90,7 @@ public record ServerPlan(
         (long) Math.ceil(bytes * share / HEAP_SHARE / (1 << 20)),
         resources.isLocal() ? "" : ", or add executors");
     Choice<Boolean> backups =
-        !place.value() || numExecutors == 1 || !mayBackUp
+        !place.value() || numServers == 1 || !mayBackUp
             ? new Choice<>(false, "")
             : SHARDS_WITH_BACKUPS * bytes * share <= onExecutor
                 ? new Choice<>(true, "")
@@ -84,28 +98,29 @@ public record ServerPlan(
     double shardsPerServer = Math.max(1, Math.floor(onExecutor / (bytes / numShards)));
     int minServers =
         usesAll && place.value()
-            ? (int) Math.min(numExecutors, Math.ceil(numShards / shardsPerServer))
+            ? (int) Math.min(numServers, Math.ceil(numShards / shardsPerServer))
             : 1;
     return new ServerPlan(
-        place, numShards, backups, (backups.value() ? 2 : 1) * bytes * share, minServers);
+        place, numShards, backups, (backups.value() ? 2 : 1) * bytes * share, minServers, avoided);
   }
 
   /** Describes servers that the user has placed in the driver or in the executors. */
   public static ServerPlan given(
       Plan plan, boolean areOnExecutors, int numShards, boolean hasBackups, Resources resources) {
-    double share = areOnExecutors ? shareOfExecutor(numShards, resources) : 1;
+    double share = areOnExecutors ? shareOfExecutor(numShards, resources.numExecutors()) : 1;
     return new ServerPlan(
         new Choice<>(areOnExecutors, Choice.SET),
         numShards,
         new Choice<>(hasBackups, ""),
         (hasBackups ? 2 : 1) * bytesOfAllShards(plan) * share,
-        1);
+        1,
+        Set.of());
   }
 
   /** Every push goes to every shard, so a shard's weights must outweigh handling a message. */
-  private static int usefulShards(Workload work, Resources resources) {
+  private static int usefulShards(Workload work, Resources resources, int numServers) {
     double seconds = 2.0 * Double.BYTES * work.numWeights() / resources.linkBytesPerSecond();
-    int most = Math.min(resources.numExecutors(), work.data().numFeatures());
+    int most = Math.min(numServers, work.data().numFeatures());
     return (int) Math.min(most, Math.max(2, seconds / SECONDS_PER_MESSAGE));
   }
 
@@ -120,8 +135,8 @@ public record ServerPlan(
     return (1.0 + state + numSnapshots) * (optimizer.averages() ? Float.BYTES : Double.BYTES);
   }
 
-  private static double shareOfExecutor(int numShards, Resources resources) {
-    return Math.ceil((double) numShards / resources.numExecutors()) / numShards;
+  private static double shareOfExecutor(int numShards, int numServers) {
+    return Math.ceil((double) numShards / numServers) / numShards;
   }
 
   /** Returns the smallest heap that allows these servers, also while they replace a lost one. */
@@ -143,6 +158,7 @@ public record ServerPlan(
             ReplicaPlan.megabytes(serverBytes),
             onExecutors ? " per executor" : ""),
         areOnExecutors.reason()
+            + (avoided.isEmpty() ? "" : "; none on a slow host")
             + (hasBackups.reason().isEmpty() ? "" : "; " + hasBackups.reason()));
   }
 }

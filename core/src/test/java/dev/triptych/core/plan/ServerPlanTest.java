@@ -10,7 +10,9 @@ import dev.triptych.core.family.ratings.RatingLoss;
 import dev.triptych.core.loss.LogisticLoss;
 import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.training.Decision;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ServerPlanTest {
@@ -40,6 +42,36 @@ class ServerPlanTest {
         .contains("8 shards with backups in the executors", "heap");
     assertThat(servers(100_000_000, 1 << 23, cluster(640, 1024, 1e11)).line().toString())
         .contains("8 shards in the executors", "backups would not fit");
+  }
+
+  private static ServerPlan besideSlowExecutors(long executorMb) {
+    List<ExecutorSpeeds.Executor> slow =
+        IntStream.range(0, 5)
+            .mapToObj(k -> new ExecutorSpeeds.Executor("e" + k, "h" + k, 0.2))
+            .toList();
+    return servers(
+        100_000_000,
+        1 << 23,
+        new Resources(
+            false,
+            false,
+            32,
+            640L << 20,
+            8,
+            4,
+            executorMb << 20,
+            1e11,
+            1L << 30,
+            false,
+            new ExecutorSpeeds(slow)));
+  }
+
+  @Test
+  void slowExecutorsGetShardsOnlyIfTheOthersLackRoom() {
+    assertThat(besideSlowExecutors(8192).avoided()).hasSize(5);
+    assertThat(besideSlowExecutors(8192).line().toString())
+        .contains("3 shards", "none on a slow host");
+    assertThat(besideSlowExecutors(1024).avoided()).isEmpty();
   }
 
   @Test

@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.commons.collections4.ListUtils;
 import org.apache.spark.SparkContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -157,7 +158,12 @@ public final class RunServers implements AutoCloseable {
     }
     int wanted = Math.max(placement.shards(), wantsBackups(spark) ? 2 : 1);
     int required = Math.max(durability.replicas(), placement.minServers());
-    return directory.await(spark, wanted, required, maxWait);
+    return withoutAvoided(directory, directory.await(spark, wanted, required, maxWait));
+  }
+
+  private List<Address> withoutAvoided(ServerDirectory known, List<Address> all) {
+    List<Address> others = ListUtils.removeAll(all, known.serversOf(placement.avoided()));
+    return others.size() >= Math.max(durability.replicas(), placement.minServers()) ? others : all;
   }
 
   /**
@@ -207,7 +213,9 @@ public final class RunServers implements AutoCloseable {
 
   private boolean hasLostExecutor() {
     return directory != null
-        && (coordinator == null ? !present().containsAll(location.servers()) : failure() != null);
+        && (coordinator == null
+            ? !directory.servers().containsAll(location.servers())
+            : failure() != null);
   }
 
   /** Returns true if an executor was lost with a shard, and the run should be opened anew. */
@@ -225,7 +233,7 @@ public final class RunServers implements AutoCloseable {
   /** The servers that a run may use now; executors come and go. */
   private List<Address> present() {
     return directory != null
-        ? directory.servers()
+        ? withoutAvoided(directory, directory.servers())
         : Stream.concat(placement.addresses().stream(), placement.spares().stream()).toList();
   }
 

@@ -6,6 +6,7 @@ import dev.triptych.core.InvalidInputException;
 import dev.triptych.spark.transport.Address;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Where the shards of a run are when it begins, and where they may move.
@@ -17,6 +18,7 @@ import java.util.List;
  * @param isPlanned whether the planner chooses the shards and their deployment. The run then starts
  *     again if it loses a shard
  * @param minServers how many servers in executors the run waits for
+ * @param avoided executors that get no shard or backup while enough others have a server
  */
 public record ShardPlacement(
     int shards,
@@ -24,17 +26,19 @@ public record ShardPlacement(
     List<Address> addresses,
     List<Address> spares,
     boolean isPlanned,
-    int minServers) {
+    int minServers,
+    Set<String> avoided) {
 
   /** Creates a placement that the user has chosen. */
   public ShardPlacement(
       int shards, Deployment deployment, List<Address> addresses, List<Address> spares) {
-    this(shards, deployment, addresses, spares, false, 1);
+    this(shards, deployment, addresses, spares, false, 1, Set.of());
   }
 
   public ShardPlacement {
     addresses = List.copyOf(addresses);
     spares = List.copyOf(spares);
+    avoided = Set.copyOf(avoided);
     require(
         addresses.isEmpty() != (deployment == Deployment.STANDALONE),
         "%s with servers at %s",
@@ -45,12 +49,13 @@ public record ShardPlacement(
 
   /** Returns the default, which is one shard in the driver until a plan replaces it. */
   public static ShardPlacement planned() {
-    return planned(1, Deployment.DRIVER, 1);
+    return planned(1, Deployment.DRIVER, 1, Set.of());
   }
 
   /** Returns the placement of a plan, whose shards need the memory of so many servers. */
-  public static ShardPlacement planned(int shards, Deployment deployment, int minServers) {
-    return new ShardPlacement(shards, deployment, List.of(), List.of(), true, minServers);
+  public static ShardPlacement planned(
+      int shards, Deployment deployment, int minServers, Set<String> avoided) {
+    return new ShardPlacement(shards, deployment, List.of(), List.of(), true, minServers, avoided);
   }
 
   /**

@@ -21,6 +21,7 @@ import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.spark.SparkContext;
@@ -64,7 +65,7 @@ class BusyExecutorIT {
                   1,
                   Stragglers.none(),
                   Duration.ofSeconds(1)),
-              ShardPlacement.planned(2, Deployment.EXECUTORS, 2),
+              ShardPlacement.planned(2, Deployment.EXECUTORS, 2, Set.of()),
               Consistency.asp());
       assertThatThrownBy(() -> new RunServers(spark, needsBoth, 10, null).close())
           .hasMessageContaining("2 executors with a parameter server, only 1 registered");

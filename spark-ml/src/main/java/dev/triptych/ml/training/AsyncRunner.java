@@ -159,7 +159,8 @@ public final class AsyncRunner extends ModeRunner {
                 : ShardPlacement.planned(
                     servers.numShards(),
                     plan.hasServersOnExecutors() ? Deployment.EXECUTORS : Deployment.DRIVER,
-                    servers.minServers()),
+                    servers.minServers(),
+                    servers.avoided()),
             consistency(),
             new Traffic(
                 served.get(Keys.WIRE),
