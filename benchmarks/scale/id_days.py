@@ -71,7 +71,7 @@ def prepare(options: argparse.Namespace, cache: Path) -> list[Path]:
     return days
 
 
-def _loss(model: Any, rows: Any) -> float:
+def loss(model: Any, rows: Any) -> float:
     scored = model.transform(rows).withColumn("p", vector_to_array("probability"))
     return float(scored.selectExpr("avg(-ln(p[int(label)]))").first()[0])
 
@@ -87,13 +87,13 @@ def learner(spark: Any, days: list[Path], estimator: Any, expire_after: int) -> 
             model = today.model()
             seconds = time.monotonic() - start
             sizes.append(model.embeddings.count())
-    return f"{seconds:.1f} s, log loss {_loss(model, spark.read.parquet(str(days[-1]))):.4f}, entries by day {sizes}"
+    return f"{seconds:.1f} s, log loss {loss(model, spark.read.parquet(str(days[-1]))):.4f}, entries by day {sizes}"
 
 
 def refit(spark: Any, days: list[Path], estimator: Any) -> str:
     start = time.monotonic()
     model = estimator.fit(spark.read.parquet(*map(str, days[:-1])))
-    return f"{time.monotonic() - start:.1f} s, log loss {_loss(model, spark.read.parquet(str(days[-1]))):.4f}"
+    return f"{time.monotonic() - start:.1f} s, log loss {loss(model, spark.read.parquet(str(days[-1]))):.4f}"
 
 
 def vowpal_wabbit(days: list[Path], rate: float) -> str:
@@ -114,8 +114,8 @@ def vowpal_wabbit(days: list[Path], rate: float) -> str:
                 resume = ["-i", model] if model.exists() else ["-b", 24]
                 incremental.run_vowpal_wabbit("-d", text, "--hash", "all", "-l", rate, "-f", model, *resume)
                 seconds = time.monotonic() - start
-        loss = baselines.log_loss(np.loadtxt(scores), pd.read_parquet(days[-1])["label"].to_numpy())
-    return f"{seconds:.1f} s, log loss {loss:.4f}"
+        found = baselines.log_loss(np.loadtxt(scores), pd.read_parquet(days[-1])["label"].to_numpy())
+    return f"{seconds:.1f} s, log loss {found:.4f}"
 
 
 def main(arguments: list[str], jar: Path, cache: Path) -> int:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import held_out
 import id_days
+import id_logs
 import incremental
 import jobs
 import on_hosts
@@ -24,6 +25,7 @@ COMMANDS = {
     "hosts": "the same on test hosts, whose bytes are counted",
     "incremental": "replays drifting days",
     "id-days": "the same with raw IDs that turn over",
+    "id-logs": "fits public logs with ID columns, beside hashed and one-hot models",
 }
 
 
@@ -36,8 +38,8 @@ def main(arguments: list[str]) -> int:
     if command in ("incremental", "id-days"):
         replay = incremental.main if command == "incremental" else id_days.main
         return replay(rest, JAR, HOME / "target" / "scale" / "data")
-    mains = {"jobs": jobs.main, "words": words.main, "held-out": held_out.main, "hosts": on_hosts.main}
-    return mains[command](rest, JAR)
+    modules = {"jobs": jobs, "words": words, "held-out": held_out, "hosts": on_hosts, "id-logs": id_logs}
+    return int(modules[command].main(rest, JAR))
 
 
 if __name__ == "__main__":

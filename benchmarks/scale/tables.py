@@ -69,6 +69,7 @@ SECTIONS = TIMED | {
     "large": [f"benchmark-scale held-out large {MODES} --heap 1g"],
     "refit": ["benchmark-scale incremental refit --seed 2"],
     "id-days": ["benchmark-scale id-days learner refit vw --rows 1e5"],
+    "id-logs": ["benchmark-scale id-logs movies flights coupons"],
     "estimators": ["benchmark Estimators 1 phishing mushrooms a9a"],
     "logs": ["benchmark-advice logs --logs lastfm.csv steam.csv movielens.csv"],
     "top-lists": ["benchmark-advice top-lists"],
