@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import statistics
 import tempfile
 from pathlib import Path
 from typing import Any
@@ -48,6 +49,7 @@ def coupons() -> tuple[Any, Any]:
 
 
 LOGS = {"movies": movies, "flights": flights, "coupons": coupons}
+SEEDS = (1, 2, 3)
 
 
 def losses(spark: Any, ids: Any, labels: Any, folder: Path) -> dict[str, float]:
@@ -61,9 +63,13 @@ def losses(spark: Any, ids: Any, labels: Any, folder: Path) -> dict[str, float]:
     table[:cut].to_parquet(folder / "early", index=False, row_group_size=100_000)
     table[cut:].to_parquet(folder / "late", index=False)
     early, late = (spark.read.parquet(str(folder / part)) for part in ("early", "late"))
-    estimators = {"hashed": Pipeline(stages=[FeatureHasher(inputCols=columns, outputCol="features"), FMClassifier()])}
-    estimators |= {mode: EmbeddingClassifier(idCols=columns, mode=mode) for mode in ("sync", "async", "gossip")}
-    return found | {name: id_days.loss(estimator.fit(early), late) for name, estimator in estimators.items()}
+    hasher = FeatureHasher(inputCols=columns, outputCol="features")
+    estimators = {"hashed": [Pipeline(stages=[hasher, FMClassifier(seed=seed)]) for seed in SEEDS]}
+    for mode in "sync", "async", "gossip":
+        estimators[mode] = [EmbeddingClassifier(idCols=columns, mode=mode, seed=seed) for seed in SEEDS]
+    for name, repeated in estimators.items():
+        found[name] = statistics.mean(id_days.loss(each.fit(early), late) for each in repeated)
+    return found
 
 
 def main(arguments: list[str], jar: Path) -> int:

@@ -29,6 +29,7 @@ final class Findings {
           case "2TRIPTYC4" -> mllib();
           case "2TRIPTYC5" -> python();
           case "2TRIPTYC6" -> incremental();
+          case "2TRIPTYC7" -> ids();
           default -> throw new BrokenNoteException(note.name(), "Findings has no entry for it");
         };
     findings.forEach(finding -> finding.check(note));
@@ -313,6 +314,43 @@ final class Findings {
             table ->
                 assertThat(table.last("objective")).isLessThan(table.first("objective") * 2 / 3)),
         inTable("times a whole fit of every mode", BY_MODE, Findings::assertEveryModeArrives));
+  }
+
+  private static List<Finding> ids() {
+    String auc = "AUC on later rows";
+    return List.of(
+        inTable(
+            "the same AUC to within 0.02",
+            auc,
+            table ->
+                MODES.forEach(
+                    mode ->
+                        assertThat(table.where("model", mode).last("auc"))
+                            .isCloseTo(table.where("model", "sync").last("auc"), within(0.02)))),
+        inTable(
+            "falls over 0.1 short of them",
+            auc,
+            table ->
+                MODES.forEach(
+                    mode ->
+                        assertThat(table.where("model", mode).last("auc"))
+                            .isGreaterThan(table.where("model", "linear").last("auc") + 0.1))),
+        inTable(
+            "An ID needs five rows",
+            "Entries by column",
+            table ->
+                assertThat(
+                        table
+                            .where("column", "visitor")
+                            .where("shared", "false")
+                            .last("fewestRows"))
+                    .isEqualTo(5)),
+        inTable(
+            "The rarer visitors share one entry",
+            "Entries by column",
+            table ->
+                assertThat(table.where("column", "visitor").where("shared", "true").last("entries"))
+                    .isEqualTo(1)));
   }
 
   private static List<Finding> incremental() {

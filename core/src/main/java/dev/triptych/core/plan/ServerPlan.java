@@ -70,10 +70,12 @@ public record ServerPlan(
                         ? new Choice<>(true, "the driver's link would be the limit")
                         : new Choice<>(false, "its link and heap suffice");
     // Every worker waits for every shard.
+    ExecutorSpeeds speeds =
+        plan.steps() instanceof ReplicaPlan local
+            ? local.replicas().costs().resources().speeds()
+            : ExecutorSpeeds.EQUAL;
     Set<String> slow =
-        resources.speeds().slow().stream()
-            .map(ExecutorSpeeds.Executor::id)
-            .collect(Collectors.toSet());
+        speeds.slow().stream().map(ExecutorSpeeds.Executor::id).collect(Collectors.toSet());
     Set<String> avoided =
         place.value() && bytes <= (numExecutors - slow.size()) * onExecutor ? slow : Set.of();
     int numServers = numExecutors - avoided.size();

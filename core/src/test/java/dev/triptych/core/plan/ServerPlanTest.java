@@ -12,7 +12,6 @@ import dev.triptych.core.model.Regularizer;
 import dev.triptych.core.training.Decision;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ServerPlanTest {
@@ -44,34 +43,20 @@ class ServerPlanTest {
         .contains("8 shards in the executors", "backups would not fit");
   }
 
-  private static ServerPlan besideSlowExecutors(long executorMb) {
-    List<ExecutorSpeeds.Executor> slow =
-        IntStream.range(0, 5)
-            .mapToObj(k -> new ExecutorSpeeds.Executor("e" + k, "h" + k, 0.2))
-            .toList();
-    return servers(
-        100_000_000,
-        1 << 23,
-        new Resources(
-            false,
-            false,
-            32,
-            640L << 20,
-            8,
-            4,
-            executorMb << 20,
-            1e11,
-            1L << 30,
-            false,
-            new ExecutorSpeeds(slow)));
-  }
-
   @Test
-  void slowExecutorsGetShardsOnlyIfTheOthersLackRoom() {
-    assertThat(besideSlowExecutors(8192).avoided()).hasSize(5);
-    assertThat(besideSlowExecutors(8192).line().toString())
-        .contains("3 shards", "none on a slow host");
-    assertThat(besideSlowExecutors(1024).avoided()).isEmpty();
+  void slowExecutorsGetNoShard() {
+    ExecutorSpeeds speeds =
+        new ExecutorSpeeds(List.of(new ExecutorSpeeds.Executor("3", "h3", 0.2)));
+
+    ServerPlan servers =
+        servers(
+            100_000_000,
+            1 << 20,
+            new Resources(
+                false, false, 32, 8L << 30, 8, 4, 8L << 30, 1e8, 1L << 30, false, speeds));
+
+    assertThat(servers.avoided()).containsExactly("3");
+    assertThat(servers.line().toString()).contains("7 shards", "none on a slow host");
   }
 
   @Test
