@@ -26,6 +26,11 @@ abstract class CommandFitter implements Fitter, AutoCloseable {
   /** Scores a warm-up on held-out rows; returns null if there are none. */
   abstract @Nullable FitQuality quality(TrainingRun run, Model model);
 
+  /** Returns a model of the prepared rows in the terms of all loaded ones. */
+  Trained ofLoadedRows(Trained trained, LoadedProblem fitted) {
+    return trained;
+  }
+
   /** Drops the prepared rows. */
   abstract void release();
 
@@ -62,7 +67,7 @@ abstract class CommandFitter implements Fitter, AutoCloseable {
         VariantTrainer trainer = new VariantTrainer(training, own, sink)) {
       Trained trained = trainer.fit(variant, repetition, true, progress);
       return new Result(
-          trained,
+          ofLoadedRows(trained, own),
           Recipes.of(setup.advised(), own, loader.loader().spark()).of(variant, trained.run()),
           () -> quality(trained.run(), Objects.requireNonNull(trained.model())));
     }

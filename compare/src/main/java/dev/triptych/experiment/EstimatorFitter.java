@@ -110,15 +110,17 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
 
   /** A model on IDs grows with the rows, and its plan refuses the modes that cannot hold it. */
   @Override
-  public void requireRoom(Setup setup, LoadedProblem loaded) {
+  public @Nullable Runnable roomCheck(Setup setup, LoadedProblem loaded) {
     Mode mode = setup.variant().mode();
-    if (compared.given() instanceof EmbeddingEstimator
-        && loaded.objective().model().numParameters()
-            > loadedShare * CostModel.MAX_COLLECTED_WEIGHTS
-        && mode != Mode.ASYNC) {
-      String unused =
-          adapted(compared.call(mode, params(setup), experiment), 1).explain(compared.allRows());
-    }
+    boolean mayLackRoom =
+        compared.given() instanceof EmbeddingEstimator
+            && loaded.objective().model().numParameters()
+                > loadedShare * CostModel.MAX_COLLECTED_WEIGHTS
+            && mode != Mode.ASYNC;
+    return mayLackRoom
+        ? () ->
+            adapted(compared.call(mode, params(setup), experiment), 1).explain(compared.allRows())
+        : null;
   }
 
   /** Returns the estimator of a call, or else the given one, for a share of the user's rows. */

@@ -242,10 +242,8 @@ final class FitMeasure implements Trials.Measure {
 
   /** Forgets a mode that could fit only the sample, and returns true then. */
   private boolean lacksRoom(Entry entry) {
-    if (!trials.check(
-        entry.variant,
-        CHECK_SHARE * time.secondsLeft(),
-        () -> fitter.requireRoom(entry.setup, problem))) {
+    Runnable check = fitter.roomCheck(entry.setup, problem);
+    if (check != null && !trials.check(entry.variant, CHECK_SHARE * time.secondsLeft(), check)) {
       LOG.warn(
           "the budget was too short to count the IDs of all rows; explain tells whether {} has room for them",
           entry.variant.label());

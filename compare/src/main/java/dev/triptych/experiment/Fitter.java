@@ -50,9 +50,12 @@ interface Fitter {
   LoadedProblem sampled();
 
   /**
-   * Throws if a fit of all of the user's rows would be refused, although one of a sample is not.
+   * Returns what throws if a fit of all of the user's rows would be refused, although one of a
+   * sample is not; null if that cannot happen.
    */
-  default void requireRoom(Setup setup, LoadedProblem loaded) {}
+  default @Nullable Runnable roomCheck(Setup setup, LoadedProblem loaded) {
+    return null;
+  }
 
   /** Fits once; the repetition is added to the seed. */
   Result fit(

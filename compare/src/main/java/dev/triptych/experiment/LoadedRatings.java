@@ -164,13 +164,18 @@ public final class LoadedRatings implements AutoCloseable {
   /** Returns the pairs of some users, with a cache of their own; Spark jobs. */
   LoadedRatings ofUsers(Column isKept) {
     RatingTable training = RatingTable.read(training().rows(spark).filter(isKept));
-    RatingTable test = test() == null ? null : RatingTable.read(test().rows(spark).filter(isKept));
-    RatingSource.Tables some = new RatingSource.Tables(training, test);
-    if (training.numRatings() == 0 || (test != null && test.numRatings() == 0)) {
-      some.close();
-      throw new InvalidInputException("the sample has too few users");
+    RatingTable test = null;
+    try {
+      test = test() == null ? null : RatingTable.read(test().rows(spark).filter(isKept));
+      require(
+          training.numRatings() > 0 && (test == null || test.numRatings() > 0),
+          "the sample has too few users");
+      return new LoadedRatings(
+          spark, source, testShare, feedback, new RatingSource.Tables(training, test));
+    } catch (Exception e) { // Spark throws checked exceptions that it does not declare.
+      new RatingSource.Tables(training, test).close();
+      throw e;
     }
-    return new LoadedRatings(spark, source, testShare, feedback, some);
   }
 
   /** Returns the {@code id} of each user or item with its {@code name} in the input. */

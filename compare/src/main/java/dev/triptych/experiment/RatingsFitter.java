@@ -4,7 +4,10 @@ import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.metrics.Metric;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.training.TrainingRun;
+import dev.triptych.experiment.ResultSink.Trained;
+import dev.triptych.ml.recommendation.RatingProblem;
 import java.util.List;
+import java.util.Objects;
 import org.apache.spark.sql.functions;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +39,23 @@ final class RatingsFitter extends CommandFitter {
   @Override
   LoadedProblem layOut(ProblemLoader training, boolean isWarmUp) {
     return new RatingsProblemLoader(training, sample != null ? sample : all.ratings(), all.solver())
-        .layOut(null);
+        .layOut(sample != null ? problem.grouped() : null);
+  }
+
+  /** A sample numbers its items in its own way. */
+  @Override
+  Trained ofLoadedRows(Trained trained, LoadedProblem fitted) {
+    double[] weights = trained.run().weights();
+    if (sample == null || weights == null) {
+      return trained;
+    }
+    RatingProblem loaded = Objects.requireNonNull(problem.grouped());
+    return new Trained(
+        trained
+            .run()
+            .withWeights(loaded.widened(weights, Objects.requireNonNull(fitted.grouped()))),
+        loaded.widened(Objects.requireNonNull(trained.model())),
+        null);
   }
 
   @Override

@@ -222,7 +222,11 @@ public record WholeFits(
   List<Candidate> unbeaten() {
     Candidate advised = advised();
     return rivals().stream()
-        .filter(each -> !each.timings.isEmpty() && !beats(advised, each))
+        .filter(
+            each ->
+                !each.timings.isEmpty()
+                    && !beats(advised, each)
+                    && !wasStoppedAbove(each, advised, Pairing.CLEAR_RATIO))
         .toList();
   }
 
@@ -246,17 +250,21 @@ public record WholeFits(
     if (!ratios.isEmpty()) {
       return ratios.size() < MAX_PAIRS && ratio(rival, advised) <= 1 / MIN_RATIO;
     }
-    // A stopped fit took at least its seconds, which bounds it against one of the same round.
-    return !beats(advised, rival)
-        && rival.timings().stream()
-            .noneMatch(
-                each -> {
-                  Timing own = advised.inRound(each.round());
-                  return each.round() > 0
-                      && own != null
-                      && own.finished()
-                      && each.seconds() / own.seconds() > 1 / MIN_RATIO;
-                });
+    return !beats(advised, rival) && !wasStoppedAbove(rival, advised, 1 / MIN_RATIO);
+  }
+
+  /** A stopped fit took at least its seconds, which bounds it against one of the same round. */
+  private static boolean wasStoppedAbove(Candidate rival, Candidate advised, double ratio) {
+    return rival.timings().stream()
+        .anyMatch(
+            each -> {
+              Timing own = advised.inRound(each.round());
+              return each.round() > 0
+                  && !each.finished()
+                  && own != null
+                  && own.finished()
+                  && each.seconds() / own.seconds() > ratio;
+            });
   }
 
   boolean isWorse(Candidate candidate) {

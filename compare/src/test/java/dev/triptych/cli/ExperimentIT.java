@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.apache.spark.SparkConf;
+import org.apache.spark.ml.recommendation.ALSModel;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
@@ -133,6 +134,52 @@ class ExperimentIT {
         .contains(
             "The comparison did not finish; these are its completed runs.",
             "Not ranked, because no run finished: gossip.");
+  }
+
+  @Test
+  @Tag("slow")
+  void aRecommenderFromASampleOfUsersKeepsItsItems() {
+    SparkSession spark = SparkSessions.local();
+    // Every tenth rating has an item of its own, so a sample lacks many.
+    spark
+        .range(0, 60_000, 1, 1)
+        .selectExpr(
+            "id DIV 30 AS user",
+            "if(id % 10 = 0, 100 + id, pmod(hash(id), 50)) AS item",
+            "1 + item % 5 AS rating")
+        .write()
+        .parquet(folder + "/ratings");
+    Experiment experiment = parse("--problem=mf --factors=48 --data=" + folder + "/ratings");
+    ExperimentRunner runner = ConsoleProgress.runner(spark, experiment.budget());
+    List<ResultSink.Trained> kept = new ArrayList<>();
+    try (LoadedProblem loaded = runner.load(experiment)) {
+      RunsFile file =
+          runner.run(
+              experiment,
+              loaded,
+              new ResultSink() {
+                @Override
+                public void update(RunsFile soFar) {
+                  runner.budget().stop();
+                }
+
+                @Override
+                public void keep(String label, int position, Trained trained) {
+                  kept.add(trained);
+                }
+              });
+
+      assertThat(file.usesSample()).isTrue();
+      ALSModel model = loaded.log().model(loaded, kept.get(0).model(), kept.get(0).run().weights());
+      assertThat(
+              model
+                  .transform(loaded.log().pairs().where("item < 50"))
+                  .selectExpr("sqrt(avg(pow(prediction - rating, 2)))")
+                  .head()
+                  .getDouble(0))
+          .as("of a deviation of 1.4")
+          .isLessThan(0.5);
+    }
   }
 
   @Test

@@ -160,7 +160,8 @@ class FitRankingTest {
     "2 1 1 1, 1, true",
     "2 1 1 1, 0.1, false",
     "2 1.3 1.3 1.3, 0.1, true",
-    "2 -1, 0.1, false"
+    "2 -1, 0.1, false",
+    "2 -20, 0.1, true"
   })
   void aTieOnASampleIsUndecided(String rival, double share, boolean isDecided) {
     List<Candidate> candidates =

@@ -156,6 +156,12 @@ public record ReplicaCosts(
   }
 
   private int coresInHeap(int numReplicas) {
+    if (hasTable) {
+      double room =
+          HEAP_SHARE * (double) resources.executorHeapBytes() / perExecutor(numReplicas)
+              - tableBytes(numReplicas) * numWeights();
+      return (int) Math.max(1, room / FactorCopy.bytes(numFeatures, width - 1));
+    }
     int gradients = Math.max(1, gradientsInHeap(numReplicas));
     return gradients >= numGradients(Integer.MAX_VALUE) ? Integer.MAX_VALUE : gradients;
   }

@@ -241,4 +241,16 @@ class ReplicasTest {
     assertThat(Decision.text(machine(Method.Family.SERVER, 500_000, small).decisions()))
         .contains("8 (one per task slot; a replica would not fit the heap)");
   }
+
+  @Test
+  void theHeapLimitsTheCoresThatCopyFeatures() {
+    Resources manyCores = Machines.cluster(false, false, 64, 4L << 30, 1, 64, 1L << 30, 1e9);
+    Plan plan =
+        new Scenario(Method.Family.LBFGS, 100_000_000, 1 << 20, 16, Scenario.Values.ONE_HOT)
+            .on(manyCores)
+            .with(s -> s.model = new FactorizationMachine(new LogisticLoss(), 1 << 20, 8, 0.01))
+            .plan();
+
+    assertThat(((ReplicaPlan) plan.steps()).replicas().cores().value()).isBetween(8, 20);
+  }
 }

@@ -39,6 +39,7 @@ import dev.triptych.spark.data.TrainingData;
 import dev.triptych.sync.AlternatingLeastSquares;
 import dev.triptych.sync.AlternatingTrainer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -340,6 +341,30 @@ public final class RatingProblem implements TrainingProblem.OwnSolver, AutoClose
   public ALSModel model(Model trained, double[] weights, SparkSession spark) {
     ItemFactors items = (ItemFactors) trained;
     return model(items, null, finalItems(items, weights), spark);
+  }
+
+  /** Returns a model that was trained on a sample of these ratings, with room for all items. */
+  public Model widened(Model trained) {
+    ItemFactors some = (ItemFactors) trained;
+    return new ItemFactors(
+        some.loss(), table.numItems(), some.rank(), some.ratingsPerRow(), some.startsAtOne());
+  }
+
+  /**
+   * Returns that model's weights in the order of these items. Those that the sample lacks get
+   * zeros.
+   */
+  public double[] widened(double[] weights, RatingProblem sample) {
+    int[] ids = sample.matrix.items();
+    int width = weights.length / ids.length;
+    Map<Integer, Integer> positions = new HashMap<>();
+    Arrays.stream(matrix.items()).forEach(id -> positions.put(id, positions.size()));
+    double[] all = new double[Math.multiplyExact(positions.size(), width)];
+    for (int k = 0; k < ids.length; k++) {
+      System.arraycopy(
+          weights, k * width, all, Objects.requireNonNull(positions.get(ids[k])) * width, width);
+    }
+    return all;
   }
 
   private float[] finalItems(ItemFactors trained, double[] weights) {
