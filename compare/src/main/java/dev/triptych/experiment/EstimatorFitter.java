@@ -149,9 +149,28 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
     Model<?> model = call == null ? fitByMllib(own, training) : ((Estimator<?>) own).fit(training);
     TrainingRun run = RunSummary.find(model);
     return new Result(
-        new Trained(run != null ? run : direct(mode, params.getSeed()), null, null),
+        new Trained(
+            run != null ? withReasonOfReplicas(run, setup) : direct(mode, params.getSeed()),
+            null,
+            null),
         new Recipe(null, call, List.of()),
         () -> heldOut == null ? null : own.quality(model, training, heldOut));
+  }
+
+  /** The plan takes replicas that the comparison has set for a sample for the user's choice. */
+  private static TrainingRun withReasonOfReplicas(TrainingRun run, Setup setup) {
+    if (setup.timed().numReplicas() == null || setup.advised().numReplicas() != null) {
+      return run;
+    }
+    List<Decision> lines =
+        run.plan().decisions().stream()
+            .map(
+                line ->
+                    line.topic().equals("Replicas")
+                        ? new Decision(line.topic(), line.value(), FitLayouts.OF_ALL_ROWS)
+                        : line)
+            .toList();
+    return run.withPlan(new ExecutedPlan(lines, run.plan().phases()));
   }
 
   private Model<?> fitByMllib(Trainable<?> own, Dataset<Row> training) {

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Chooses and describes the replicas of whole fits, where the planner's own would mislead. */
 record FitLayouts(Experiment experiment, LoadedProblem problem, Resources resources) {
+  static final String OF_ALL_ROWS = "as for all rows";
+
   FitLayouts(Experiment experiment, LoadedProblem problem, SparkContext spark) {
     this(experiment, problem, TaskSlots.resources(spark, TaskSlots.now(spark)));
   }
@@ -44,7 +46,7 @@ record FitLayouts(Experiment experiment, LoadedProblem problem, Resources resour
       Resources measured = LinkProbe.measured(problem.data().blocks().context(), resources);
       replicas = Replicas.ofWhole(request, model, summary, share, measured);
     }
-    return replicas == null ? null : new Choice<>(replicas.count().value(), "as for all rows");
+    return replicas == null ? null : new Choice<>(replicas.count().value(), OF_ALL_ROWS);
   }
 
   /**

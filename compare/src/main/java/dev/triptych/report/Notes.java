@@ -241,7 +241,7 @@ final class Notes {
     if (race.file.isSimulated()) {
       parts.add("Times are simulated.");
     } else if (race.raced.stream().anyMatch(run -> run.slowed().hasStragglers())) {
-      parts.add("Slow workers are simulated.");
+      parts.add("Where a run has a slow worker, it is simulated.");
     }
     race.raced.stream()
         .map(run -> run.slowed().throttle())

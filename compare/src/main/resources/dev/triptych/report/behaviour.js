@@ -259,7 +259,7 @@ function drawBehaviour() {
   for (const i of having((run) => run.staleness)) {
     const { mean, max } = series[i].run.staleness;
     small("staleness" + i, {
-      title: "Mean staleness of " + labels[i] + ": " + number(mean, 2) + " updates",
+      title: "Mean staleness of " + labels[i] + " in updates: " + number(mean, 2),
       note: "Updates between a pull and its push: mean " + number(mean, 3) + ", at most " + count(max) + "." + (groups[i].effectiveStep?.rule === "none" ? " No delay rule: stale gradients have full weight." : ""),
       option: () => stalenessOption(i),
       table: () => stalenessTable(i),

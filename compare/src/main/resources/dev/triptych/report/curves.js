@@ -30,7 +30,7 @@ function nameOfTestMetric() {
 }
 
 const METRICS = [
-  { key: "objective", title: "Objective", symbol: "F", short: "F", note: "F on all training data.", of: (point) => point.objective, words: (y) => number(y, 5), canLog: true },
+  { key: "objective", title: "Objective", symbol: "F", short: "F", note: "F on the rows that each run trained on, or on a sample of them.", of: (point) => point.objective, words: (y) => number(y, 5), canLog: true },
   {
     key: "gap",
     title: "Sub-optimality",

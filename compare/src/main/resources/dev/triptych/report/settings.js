@@ -58,7 +58,8 @@ function drawFacts() {
     ["Data", file.data.name],
     ["Training examples", count(rows)],
     ["Features", count(features)],
-    ["Stored values", count(nonzeros) + " (" + percent(nonzeros / rows / features) + ")"],
+    // Each rating counts as a row, so ratings have no density here.
+    ["Stored values", count(nonzeros) + (nonzeros === rows ? "" : " (" + percent(nonzeros / rows / features) + ")")],
     ["Test examples", file.data.testRows === undefined ? undefined : count(file.data.testRows)],
     ...Object.entries(file.data.details || {}),
     ["Problem", problem.name],
