@@ -2,6 +2,7 @@ package dev.triptych.core.conditioning;
 
 import dev.triptych.core.data.ExampleBlock;
 import dev.triptych.core.data.FeatureStatistics;
+import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import java.io.Serializable;
@@ -95,7 +96,7 @@ public final class FeatureTransform {
   }
 
   /** Returns the same transform with untrained initial weights, given in the new variables. */
-  public FeatureTransform startingFrom(double[] start) {
+  public FeatureTransform startingFrom(InitialWeights start) {
     return new FeatureTransform(this, objective.startingFrom(start), false);
   }
 

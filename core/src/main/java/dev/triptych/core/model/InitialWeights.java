@@ -12,7 +12,10 @@ import java.util.List;
  * start its slice without the others and all modes start alike. Immutable and thread-safe.
  */
 public sealed interface InitialWeights extends Serializable
-    permits InitialWeights.Drawn, InitialWeights.Given, InitialWeights.Interleaved {
+    permits InitialWeights.Drawn,
+        InitialWeights.Given,
+        InitialWeights.Interleaved,
+        InitialWeights.WithIntercept {
   /** Weight of parameter {@code index}. */
   double at(int index);
 
@@ -141,6 +144,35 @@ public sealed interface InitialWeights extends Serializable
     @Override
     public boolean areZero() {
       return drawn.areZero();
+    }
+  }
+
+  /**
+   * Drawn weights with a given intercept, which no order moves.
+   *
+   * @param position of the intercept; it may lie outside a slice
+   */
+  record WithIntercept(Interleaved others, int position, double intercept)
+      implements InitialWeights {
+    /** Keeps the drawn weights in their order. */
+    public static WithIntercept of(Drawn others, int position, double intercept) {
+      return new WithIntercept(
+          new Interleaved(others, new Interleaving(1, 0, 1), 0), position, intercept);
+    }
+
+    @Override
+    public double at(int index) {
+      return index == position ? intercept : others.at(index);
+    }
+
+    @Override
+    public WithIntercept slice(int from, int length) {
+      return new WithIntercept(others.slice(from, length), position - from, intercept);
+    }
+
+    @Override
+    public boolean areZero() {
+      return false;
     }
   }
 }

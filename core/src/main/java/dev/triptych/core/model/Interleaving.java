@@ -113,6 +113,11 @@ public record Interleaving(int numStripes, int numGroups, int width) implements 
       double[] values = new double[given.values().length];
       Arrays.setAll(values, position -> given.at(parameterAt(position)));
       return new InitialWeights.Given(values);
+    } else if (initial instanceof InitialWeights.WithIntercept start) {
+      return new InitialWeights.WithIntercept(
+          new InitialWeights.Interleaved(start.others().drawn(), this, 0),
+          start.position(),
+          start.intercept());
     }
     return initial.areZero()
         ? initial

@@ -23,7 +23,7 @@ public final class Objective implements Serializable {
   // A further factor for the p-th weight of every feature, or null.
   private final double @Nullable [] slotScale;
   // The driver's: it hands every start on as the mode needs it, so tasks do not carry it.
-  private final transient double @Nullable [] start;
+  private final transient @Nullable InitialWeights start;
 
   private final int traceStride;
   private final boolean isSinglePrecision;
@@ -52,7 +52,7 @@ public final class Objective implements Serializable {
       Regularizer regularizer,
       double @Nullable [] scale,
       double @Nullable [] slotScale,
-      double @Nullable [] start,
+      @Nullable InitialWeights start,
       int traceStride,
       boolean isSinglePrecision,
       @Nullable PriorSource source) {
@@ -78,6 +78,11 @@ public final class Objective implements Serializable {
       throw new IllegalArgumentException(
           "expected " + model.numParameters() + " weights to start from, got " + weights.length);
     }
+    return startingFrom(new InitialWeights.Given(weights));
+  }
+
+  /** The same with a start that need not be held in an array. */
+  public Objective startingFrom(InitialWeights weights) {
     return new Objective(model, regularizer, scale, slotScale, weights, 1, false, source);
   }
 
@@ -99,7 +104,14 @@ public final class Objective implements Serializable {
    */
   public Objective withPrior(Prior added, double[] factors) {
     return new Objective(
-        model, regularizer, factors, null, added.center(), 1, false, inline(added));
+        model,
+        regularizer,
+        factors,
+        null,
+        new InitialWeights.Given(added.center()),
+        1,
+        false,
+        inline(added));
   }
 
   private static PriorSource inline(Prior prior) {
@@ -154,7 +166,9 @@ public final class Objective implements Serializable {
    */
   public Objective ofScaledWeights(double[] byFeature, double @Nullable [] bySlot) {
     Objective scaled = new Objective(model, regularizer, byFeature, bySlot, null, 1, false, null);
-    return start == null ? scaled : scaled.startingFrom(scaled.times(start, -1));
+    return start == null
+        ? scaled
+        : scaled.startingFrom(scaled.times(start.toArray(model.numParameters()), -1));
   }
 
   /** Drops the scale if no penalty needs it; {@link #original} then returns weights unchanged. */
@@ -204,7 +218,7 @@ public final class Objective implements Serializable {
    * forgotten its warm start.
    */
   public InitialWeights initialWeights(long seed) {
-    return start == null ? model.initialWeights(seed) : new InitialWeights.Given(start);
+    return start == null ? model.initialWeights(seed) : start;
   }
 
   /** Returns true after {@link #startingFrom}. */

@@ -11,7 +11,6 @@ import dev.triptych.core.model.InitialWeights;
 import dev.triptych.core.model.Model;
 import dev.triptych.core.model.Objective;
 import dev.triptych.core.optimizer.Optimizer;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -72,15 +71,19 @@ public record Preparation(Choice<FeatureTransform> transform, Storage storage) {
       return this;
     }
     LabelSums sums = labels.get();
-    double[] start =
+    double[] constant =
         Math.abs(sums.constantScore(0) - ModelFamily.of(model).offset()) > Math.log(EVEN_ODDS)
             ? ModelFamily.of(model).constantWeights(sums)
             : null;
-    if (start == null) {
+    int at = model.numPenalized();
+    if (constant == null || at == constant.length) {
       return this;
     }
-    InitialWeights drawn = objective.initialWeights(seed);
-    Arrays.setAll(start, j -> drawn.at(j) + FeatureStatistics.rounded(1, start[j]));
+    InitialWeights start =
+        InitialWeights.WithIntercept.of(
+            (InitialWeights.Drawn) objective.initialWeights(seed),
+            at,
+            FeatureStatistics.rounded(1, constant[at]));
     return new Preparation(
         new Choice<>(transform.value().startingFrom(start), transform.reason()), storage);
   }

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,25 @@ class InterleavingTest {
       assertThat(restored).containsExactly(initial);
       assertThat(interleaving.apply(start).slice(2, 3).at(1)).isEqualTo(initial[all.sources()[3]]);
     }
+  }
+
+  @Test
+  void aGivenInterceptStaysLastInAnyOrderAndSlice() {
+    Model model = new FactorizationMachine(new LogisticLoss(), 103, 2, 0.1);
+    int last = model.numPenalized();
+    double[] expected = model.initialWeights(7).toArray(last + 1);
+    expected[last] = -4;
+    InitialWeights start =
+        InitialWeights.WithIntercept.of((InitialWeights.Drawn) model.initialWeights(7), last, -4);
+    Interleaving order = Interleaving.of(model, 4);
+
+    assertThat(start.toArray(last + 1)).isEqualTo(expected);
+    assertThat(order.apply(start).slice(100, last - 99).toArray(last - 99))
+        .isEqualTo(
+            order
+                .apply(new InitialWeights.Given(expected))
+                .slice(100, last - 99)
+                .toArray(last - 99));
   }
 
   @ParameterizedTest

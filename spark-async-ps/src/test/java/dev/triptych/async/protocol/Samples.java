@@ -54,6 +54,11 @@ public final class Samples {
             new Request.OpenRun(
                 settings.with(
                     settings.length(), new InitialWeights.Given(new double[] {1, -2, 0.5}))),
+            new Request.OpenRun(
+                settings.with(
+                    settings.length(),
+                    InitialWeights.WithIntercept.of(
+                        new InitialWeights.Drawn(5, 6, 3, 1, List.of()), 2, -4))),
             new Request.ExtendRun(10_000),
             new Request.MoveBudget(20_000),
             new Request.RemoveWorker(2),

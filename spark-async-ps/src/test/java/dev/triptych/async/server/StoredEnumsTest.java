@@ -25,7 +25,7 @@ class StoredEnumsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "core.model.InitialWeights, Drawn Given Interleaved",
+    "core.model.InitialWeights, Drawn Given Interleaved WithIntercept",
     "async.protocol.MessageParts$Keys, All Listed LastPull"
   })
   void recordsOfASealedTypeKeepTheirPositions(String type, String stored)
