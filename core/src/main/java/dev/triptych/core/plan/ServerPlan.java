@@ -6,6 +6,7 @@ import static dev.triptych.core.plan.Choice.text;
 import dev.triptych.core.optimizer.Optimizer;
 import dev.triptych.core.optimizer.OuterStep;
 import dev.triptych.core.training.Decision;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -69,15 +70,8 @@ public record ServerPlan(
                     : plan.steps().outgrowsDriverLink(plan.request(), work, resources)
                         ? new Choice<>(true, "the driver's link would be the limit")
                         : new Choice<>(false, "its link and heap suffice");
-    // Every worker waits for every shard.
-    ExecutorSpeeds speeds =
-        plan.steps() instanceof ReplicaPlan local
-            ? local.replicas().costs().resources().speeds()
-            : ExecutorSpeeds.EQUAL;
-    Set<String> slow =
-        speeds.slow().stream().map(ExecutorSpeeds.Executor::id).collect(Collectors.toSet());
     Set<String> avoided =
-        place.value() && bytes <= (numExecutors - slow.size()) * onExecutor ? slow : Set.of();
+        place.value() ? avoided(plan, numExecutors, bytes / onExecutor) : Set.of();
     int numServers = numExecutors - avoided.size();
     int numShards =
         savedShards != null
@@ -104,6 +98,20 @@ public record ServerPlan(
             : 1;
     return new ServerPlan(
         place, numShards, backups, (backups.value() ? 2 : 1) * bytes * share, minServers, avoided);
+  }
+
+  /**
+   * Returns the slow executors, because every worker waits for every shard. The others must have
+   * room, and a run that trains on a slow one keeps its backups.
+   */
+  private static Set<String> avoided(Plan plan, int numExecutors, double numFilled) {
+    if (!(plan.steps() instanceof ReplicaPlan local)) {
+      return Set.of();
+    }
+    List<ExecutorSpeeds.Executor> slow = local.replicas().costs().resources().speeds().slow();
+    return numExecutors - slow.size() >= Math.max(numFilled, Math.min(2, local.count()))
+        ? slow.stream().map(ExecutorSpeeds.Executor::id).collect(Collectors.toSet())
+        : Set.of();
   }
 
   /** Describes servers that the user has placed in the driver or in the executors. */
