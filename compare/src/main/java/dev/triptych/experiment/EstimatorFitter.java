@@ -157,7 +157,7 @@ final class EstimatorFitter implements Fitter, AutoCloseable {
         () -> heldOut == null ? null : own.quality(model, training, heldOut));
   }
 
-  /** The plan takes replicas that the comparison has set for a sample for the user's choice. */
+  /** Without this, the plan would call the replicas of a sample the user's own choice. */
   private static TrainingRun withReasonOfReplicas(TrainingRun run, Setup setup) {
     if (setup.timed().numReplicas() == null || setup.advised().numReplicas() != null) {
       return run;
