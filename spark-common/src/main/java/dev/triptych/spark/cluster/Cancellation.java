@@ -27,6 +27,7 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public final class Cancellation implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Cancellation.class);
+  private static final String TAG_PREFIX = "triptych-work-";
   private static final long REPEAT_MILLIS = 20;
   private static final Set<Cancellation> OPEN = ConcurrentHashMap.newKeySet();
 
@@ -37,13 +38,17 @@ public final class Cancellation implements AutoCloseable {
   private final SparkContext spark;
   private final @Nullable String group;
   private final Set<String> callersTags;
-  private final String tag = "triptych-work-" + UUID.randomUUID();
+  private final String tag = TAG_PREFIX + UUID.randomUUID();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   /** Begins to follow the job group and tags that the current thread has now. */
   public Cancellation(SparkContext spark) {
     this.spark = spark;
     this.group = spark.getLocalProperty("spark.jobGroup.id");
+    // Pools keep the tags of the thread that started them, and a request for one may still arrive.
+    CollectionConverters.asJava(spark.getJobTags()).stream()
+        .filter(Cancellation::hasEnded)
+        .forEach(spark::removeJobTag);
     this.callersTags = Set.copyOf(CollectionConverters.asJava(spark.getJobTags()));
     // An application that embeds Spark may have replaced Log4j.
     if (LoggerFactory.getILoggerFactory().getClass().getName().startsWith("org.apache.logging.")) {
@@ -51,6 +56,12 @@ public final class Cancellation implements AutoCloseable {
     }
     spark.addJobTag(tag);
     OPEN.add(this);
+  }
+
+  private static boolean hasEnded(String tag) {
+    return tag.startsWith(TAG_PREFIX)
+        && !CANCELLED.containsKey(tag)
+        && OPEN.stream().noneMatch(work -> work.tag.equals(tag));
   }
 
   /**
@@ -74,7 +85,7 @@ public final class Cancellation implements AutoCloseable {
       check(spark);
       return result;
     } finally {
-      CANCELLED.remove(scope.tag); // Pools keep the tags of the thread that started them.
+      CANCELLED.remove(scope.tag);
     }
   }
 

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.triptych.testing.SparkSessions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.spark.api.java.JavaFutureAction;
 import org.apache.spark.api.java.JavaSparkContext;
@@ -62,6 +64,7 @@ class CancellationIT {
   @Test
   void aThreadThatCancelledWorkHasStartedCanWorkAgain() throws Exception {
     ExecutorService pool = Executors.newSingleThreadExecutor();
+    List<String> tags = new ArrayList<>();
     spark.setJobGroup("first", "");
     try {
       assertThatThrownBy(
@@ -70,12 +73,19 @@ class CancellationIT {
                       spark.sc(),
                       () -> {
                         pool.execute(() -> {});
+                        tags.addAll(spark.getJobTags());
                         spark.cancelJobGroup("first");
                         return true;
                       }))
           .hasMessageContaining("cancelled");
 
-      assertThat(pool.submit(() -> Cancellation.during(spark.sc(), () -> true)).get()).isTrue();
+      Supplier<Long> work =
+          () -> {
+            // The last request of the cancelled work can arrive this late.
+            tags.forEach(spark::cancelJobsWithTag);
+            return spark.parallelize(List.of(1)).count();
+          };
+      assertThat(pool.submit(() -> Cancellation.during(spark.sc(), work)).get()).isOne();
     } finally {
       pool.shutdown();
     }
