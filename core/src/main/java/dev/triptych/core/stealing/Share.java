@@ -11,6 +11,9 @@ import java.util.Set;
 
 /** One worker's rows, and how far each of their chunks has been leased. */
 final class Share {
+  /** How far a chunk may be from whole steps, relative to its rows. */
+  private static final double MAX_MISFIT = 1.0 / 16;
+
   final List<Cursor> cursors = new ArrayList<>();
   final double stepsPerPass;
   private final long seed;
@@ -36,15 +39,16 @@ final class Share {
       numSteps += position;
     }
 
+    /** A pass ends with the step that is nearest to the chunk's last row. */
     private long pass() {
-      return (long) (position / stepsPerChunk);
+      return (long) ((position + 0.5) / stepsPerChunk);
     }
 
     /** Returns the steps until it is another chunk's turn. */
     double remaining() {
       return cursors.size() == 1
           ? Double.POSITIVE_INFINITY
-          : (pass() + 1) * stepsPerChunk - position;
+          : (pass() + 1) * stepsPerChunk - (position + 0.5);
     }
 
     /**
@@ -65,7 +69,9 @@ final class Share {
   }
 
   /**
-   * Cuts the blocks into chunks of at least {@code minRows}, which have all had the same passes.
+   * Cuts the blocks into chunks of at least {@code minRows}, which have all had the same passes. A
+   * step stays within its chunk, so chunks are close to whole steps. Otherwise an epoch would
+   * repeat some rows and miss others.
    */
   Share(
       int owner, long[] rowsPerBlock, long minRows, double rowsPerStep, double passes, long seed) {
@@ -75,8 +81,14 @@ final class Share {
     long rows = 0;
     for (int first = 0, end = 1; end <= rowsPerBlock.length; end++) {
       rows += rowsPerBlock[end - 1];
-      if (end == rowsPerBlock.length || (rows >= minRows && left - rows >= minRows)) {
-        cursors.add(new Cursor(new Chunk(owner, first, end), rows / rowsPerStep, passes));
+      double steps = rows / rowsPerStep;
+      double missing = Math.rint(steps) * rowsPerStep - rows;
+      long nextRows = end < rowsPerBlock.length ? rowsPerBlock[end] : 0;
+      boolean isComplete =
+          rows >= minRows && Math.abs(missing) <= MAX_MISFIT * rows && missing <= nextRows / 2.0;
+      boolean leavesEnough = left - rows >= Math.max(minRows, (1 - MAX_MISFIT) * rowsPerStep);
+      if (end == rowsPerBlock.length || (isComplete && leavesEnough)) {
+        cursors.add(new Cursor(new Chunk(owner, first, end), steps, passes));
         left -= rows;
         rows = 0;
         first = end;

@@ -124,7 +124,7 @@ public final class WorkScheduler {
   WorkScheduler(
       long[][] rowsPerBlock, int batchSize, int batchesPerStep, double epochs, long seed) {
     this.batchesPerStep = batchesPerStep;
-    long minRows = (long) batchSize * Math.max(batchesPerStep, MIN_BATCHES_PER_CHUNK);
+    long minRows = (long) batchSize * MIN_BATCHES_PER_CHUNK;
     double rowsPerStep = (double) batchSize * batchesPerStep;
     for (int worker = 0; worker < rowsPerBlock.length; worker++) {
       members.add(

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Workers in virtual time, each on an executor of its own, whose rows are labeled with their
@@ -237,5 +238,31 @@ class WorkSchedulerTest {
 
     assertThat(scheduler.lease(new Lease.Request(1, "a", 40, null, 0)).at(40).position())
         .isEqualTo(250);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {6, 8, 24})
+  void theFirstEpochOfLongRoundsReachesNearlyAllRows(int numRounds) {
+    int batchesPerRound = 34;
+    int batchSize = 3600;
+    long rowsPerRound = batchSize * batchesPerRound;
+    for (int numBlocks = 1; numBlocks <= 500; numBlocks++) {
+      long[] blocks = new long[numBlocks];
+      Arrays.fill(blocks, numRounds * rowsPerRound / numBlocks - 1);
+      WorkScheduler scheduler =
+          new WorkScheduler(new long[][] {blocks}, batchSize, batchesPerRound, 0, 7);
+
+      Map<Chunk, Long> trained = new HashMap<>();
+      for (int round = 0; round < numRounds; round++) {
+        Lease lease = scheduler.lease(new Lease.Request(0, "a", round, null, 0));
+        trained.merge(lease.at(round).chunk(), rowsPerRound, Long::sum);
+      }
+
+      trained.replaceAll(
+          (chunk, rows) -> Math.min(rows, (chunk.endBlock() - chunk.firstBlock()) * blocks[0]));
+      assertThat(trained.values().stream().mapToDouble(rows -> rows).sum())
+          .as("%d blocks", numBlocks)
+          .isGreaterThan(0.93 * numBlocks * blocks[0]);
+    }
   }
 }
