@@ -6,6 +6,7 @@ import dev.triptych.core.data.IndexPermutation;
 import java.io.Serializable;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Reorders the weights feature by feature, so that equal ranges of positions get equally many of
@@ -56,33 +57,41 @@ public record Interleaving(int numStripes, int numGroups, int width) implements 
   /** Orders ascending parameters with a counting sort. */
   public Order order(int[] parameters) {
     int[] next = new int[numStripes + 2];
+    IntStream.Builder stripesOfFeatures = IntStream.builder();
     for (int k = 0; k < parameters.length; ) {
-      int end = endOfFeature(parameters, k);
-      next[stripe(parameters[k] / width) + 1] += end - k;
+      int feature = parameters[k] / width;
+      int stripe = stripe(feature);
+      int end = endOfFeature(parameters, k, feature);
+      stripesOfFeatures.add(stripe);
+      next[stripe + 1] += end - k;
       k = end;
     }
     for (int stripe = 1; stripe <= numStripes; stripe++) {
       next[stripe] += next[stripe - 1];
     }
-    Order order = new Order(new int[parameters.length], new int[parameters.length]);
-    for (int k = 0; k < parameters.length; ) {
+    int[] positions = new int[parameters.length];
+    int[] sources = new int[parameters.length];
+    int k = 0;
+    for (int stripe : stripesOfFeatures.build().toArray()) {
       int feature = parameters[k] / width;
-      int stripe = stripe(feature);
       int shift =
           stripe == numStripes ? 0 : (stripe * numGroups + feature / numStripes - feature) * width;
-      for (int end = endOfFeature(parameters, k); k < end; k++) {
-        order.positions[next[stripe]] = parameters[k] + shift;
-        order.sources[next[stripe]++] = k;
+      int at = next[stripe];
+      for (int end = endOfFeature(parameters, k, feature); k < end; k++, at++) {
+        positions[at] = parameters[k] + shift;
+        sources[at] = k;
       }
+      next[stripe] = at;
     }
-    return order;
+    return new Order(positions, sources);
   }
 
-  private int endOfFeature(int[] parameters, int from) {
-    long limit = (parameters[from] / width + 1L) * width;
-    int end = from + 1;
-    while (end < parameters.length && parameters[end] < limit) {
-      end++;
+  /** Most messages have all weights of a feature, so this searches backward from there. */
+  private int endOfFeature(int[] parameters, int from, int feature) {
+    long limit = (feature + 1L) * width;
+    int end = (int) Math.min(parameters.length, (long) from + width);
+    while (parameters[end - 1] >= limit) {
+      end--;
     }
     return end;
   }
