@@ -320,7 +320,7 @@ public final class ComparedEstimator {
         new RunsFile.Problem(
             name(),
             objective.lambda(),
-            objective.model().hasIntercepts(),
+            objective.model().numParameters() > objective.model().numPenalized(),
             experiment.target().objective(),
             null),
         LoadedProblem.facts(

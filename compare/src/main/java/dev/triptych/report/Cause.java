@@ -1,6 +1,7 @@
 package dev.triptych.report;
 
 import dev.triptych.core.training.Phase;
+import dev.triptych.core.training.StopReason;
 import dev.triptych.report.Contest.Entry;
 import dev.triptych.report.RunsFile.Point;
 import java.util.Collections;
@@ -79,6 +80,7 @@ record Cause(Level level, Entry fast, Entry slow, double sharedRatio) {
   private boolean isOverfitting() {
     return level.objective() == null
         && slow.seconds() == null
+        && !slow.typical().stopReason().equals(StopReason.OUT_OF_TIME.optionName())
         && slow.typical().lowestObjective() < objectiveOfFast();
   }
 

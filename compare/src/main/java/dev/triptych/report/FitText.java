@@ -55,9 +55,11 @@ record FitText(RunsFile file, WholeFits ranking) {
               .filter(each -> !each.isBaseline() && !each.equals(advised))
               .map(Candidate::label)
               .toList();
-      return worse.isEmpty()
+      FitQuality quality = advised.quality();
+      return worse.isEmpty() || quality == null
           ? start + "."
-          : "%s, and the held-out quality of %s was lower.".formatted(start, Words.and(worse));
+          : "%s, and the held-out %s of %s was worse."
+              .formatted(start, quality.metric(), Words.and(worse));
     }
     if (!WholeFits.beats(advised, next)) {
       return start + ", and no fit of that quality was clearly faster.";

@@ -49,11 +49,12 @@ record Pairing(List<Double> ratios, double ofMedians) {
   /** Returns the range of the ratios as text, or an empty string for a single pair. */
   String range() {
     double highest = ratios.get(ratios.size() - 1);
-    return ratios.size() == 1 || !Double.isFinite(highest)
-        ? ""
-        : Words.significant(ratios.get(0), ratios.get(0) < TIE ? 3 : 2)
-            + " to "
-            + Words.significant(highest, 2);
+    if (ratios.size() == 1 || !Double.isFinite(highest)) {
+      return "";
+    }
+    String from = Words.significant(ratios.get(0), ratios.get(0) < TIE ? 3 : 2);
+    String to = Words.significant(highest, 2);
+    return from.equals(to) ? from : from + " to " + to;
   }
 
   boolean isTie() {

@@ -26,7 +26,7 @@ function drawSettings() {
   }
   table.append(body);
   byId("settings").append(table);
-  byId("settings-note").textContent = common.length > 0 ? "The table shows settings that differ. Shared settings: " + common.join(", ") + "." : "";
+  byId("settings-note").textContent = common.length > 0 ? "The table shows settings that differ. The same in all runs that have them: " + common.join(", ") + "." : "";
 }
 
 /** Series with the same plan share a card. */
@@ -52,6 +52,11 @@ function hasWeightDecay() {
   return runs.every((run) => run.algorithm === "als" || (run.plan || []).some(({ topic }) => topic === "Penalty"));
 }
 
+/** An estimator's params describe its model, and its regParam need not be in the units of λ. */
+function isOfEstimator() {
+  return file.data.details?.estimator !== undefined;
+}
+
 function drawFacts() {
   const { rows, features, nonzeros } = file.data;
   facts("data-facts", [
@@ -63,8 +68,8 @@ function drawFacts() {
     ["Test examples", file.data.testRows === undefined ? undefined : count(file.data.testRows)],
     ...Object.entries(file.data.details || {}),
     ["Problem", problem.name],
-    ["λ", hasWeightDecay() ? "none; the plan uses weight decay" : number(problem.lambda)],
-    ["Intercept", problem.intercept ? "yes, not penalized" : "no"],
+    ["λ", isOfEstimator() ? undefined : hasWeightDecay() ? "none; the plan uses weight decay" : number(problem.lambda)],
+    ["Intercept", isOfEstimator() ? undefined : problem.intercept ? "yes, not penalized" : "no"],
     ["Target F", problem.target],
     ["Optimum F*", problem.optimum],
   ]);

@@ -6,7 +6,9 @@ function drawVerdict() {
   const items = problem.name === "ALS" ? file.data.features : file.data.details?.items;
   const width = items ? count(Number(items)) + " items" : count(file.data.features) + " features";
   document.title = problem.name + " on " + data + " · Triptych";
-  byId("facts").textContent = [data, count(file.data.rows) + " rows", width, problem.name, hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda), verdict.recommendation ? file.environment?.master : verdict.hardware].filter(Boolean).join("  ·  ");
+  const rows = (file.fits?.sampleShare ? "a sample of " : "") + count(file.data.rows) + " rows";
+  const penalty = isOfEstimator() ? "" : hasWeightDecay() ? "weight decay" : "λ = " + number(problem.lambda);
+  byId("facts").textContent = [data, rows, width, problem.name, penalty, verdict.recommendation ? file.environment?.master : verdict.hardware].filter(Boolean).join("  ·  ");
   byId("headline").append(...prose(verdict.headline));
   byId("finding").append(...prose(verdict.finding?.text ?? ""));
   byId("reason").append(...verdict.answers.filter(Boolean).map((text) => element("p", { class: "reason" }, ...prose(text))));

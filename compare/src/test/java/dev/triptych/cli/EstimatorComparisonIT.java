@@ -194,6 +194,7 @@ class EstimatorComparisonIT {
 
     assertThat(done.failures()).isEmpty();
     assertThat(done.toString()).contains("EmbeddingClassifier(idCols=[\"ad\",\"event\"]");
+    assertThat(done.file().problem().intercept()).isTrue();
     // The best constant has 0.69.
     assertThat(done.file().fits().candidates())
         .hasSize(3)

@@ -193,8 +193,7 @@ class FitRankingTest {
     assertThat(
             new FitText(HandMade.file(null, null, HandMade.run("sync", 1, 1, 0.5)), ranking)
                 .headline())
-        .isEqualTo(
-            "Use given: its whole fit took 2 s, and the held-out quality of rival was lower.");
+        .isEqualTo("Use given: its whole fit took 2 s, and the held-out loss of rival was worse.");
   }
 
   @Test

@@ -66,4 +66,18 @@ class HeldOutVerdictTest {
     assertThat(verdict("auc=0.9").headline())
         .isEqualTo("No mode reached a held-out AUC of 0.9; async was closest with 0.75.");
   }
+
+  @Test
+  void aModeThatRanOutOfTimeWhileImprovingHasNotOverfit() {
+    HandMade[] runs = {
+      run("sync", 9, .1, .01, .001)
+          .heldOut(.7, .6, .52)
+          .outOfTime()
+          .setting(Run.RANKED_BY, Run.NEAR_BEST),
+      run("async", 2, .3, .2, .01).heldOut(.6, .5, .55).setting(Run.RANKED_BY, Run.NEAR_BEST)
+    };
+
+    assertThat(Verdict.of(HandMade.file(null, 0.0, runs)).reason())
+        .startsWith("sync did not get there within 27 s");
+  }
 }

@@ -81,6 +81,16 @@ class VerdictTest {
   }
 
   @Test
+  void equalRatiosAreNoRange() {
+    HandMade[] runs = {
+      run("sync", 2, .01).seed(1), run("async", 8, .01).seed(1),
+      run("sync", 1, .01).seed(2), run("async", 4, .01).seed(2),
+    };
+
+    assertThat(Verdict.of(file(null, 0.0, runs)).reason()).contains("(4, seed by seed)");
+  }
+
+  @Test
   void anErraticModeDoesNotTieFromBehindOneThatLost() {
     HandMade[] runs = {
       run("sync", 1, .01).seed(1), run("gossip", 1.3, .01).seed(1), run("async", 0.9, .01).seed(1),
