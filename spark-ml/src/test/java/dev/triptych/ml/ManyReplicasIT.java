@@ -67,7 +67,7 @@ class ManyReplicasIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"async", "gossip"})
-  void sixteenNeedLessThanTwiceThePassesOfOne(String mode) {
+  void sixteenNeedAtMostTwiceThePassesOfOne(String mode) {
     Dataset<Row> rows = PairwiseClicks.rows(SparkSessions.local(), 20_000, 1);
     // With the default step size, even the plain mean solves this problem in time.
     double one =
@@ -83,11 +83,11 @@ class ManyReplicasIT {
             PairwiseClicks.machine(mode)
                 .setNumReplicas(16)
                 .setStepSize(0.04)
-                .setEpochs(3)
+                .setEpochs(4)
                 .fit(rows),
             rows.sparkSession());
 
-    assertThat(sixteen).isLessThan(1.01 * one);
+    assertThat(sixteen).isLessThan(one);
   }
 
   @ParameterizedTest
