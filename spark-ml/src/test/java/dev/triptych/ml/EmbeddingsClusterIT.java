@@ -116,6 +116,22 @@ class EmbeddingsClusterIT {
   }
 
   @Test
+  @Tag("extended")
+  void aLearnerUpdatesAndRollsBackItsTableOnTheExecutors() {
+    IncrementalLearner<EmbeddingRegressionModel> learner =
+        regressor(2).incremental(folder.toString());
+    learner.update(log(2000), 1);
+    learner.update(log(4000).selectExpr("event", "ad", "-label AS label"), 2);
+    assertThat(error(learner.model())).isGreaterThan(200);
+
+    learner.rollback(1);
+    learner.update(log(3000), 2);
+
+    assertThat(learner.model().embeddings().where("NOT shared").count()).isEqualTo(3007);
+    assertThat(error(learner.model())).isLessThan(40);
+  }
+
+  @Test
   void modesThatCopyTheModelRefuseItWithTheSizes() {
     assertThatThrownBy(() -> regressor(200_000).setMode("sync").fit(log(2000)))
         .isInstanceOf(InvalidInputException.class)

@@ -240,6 +240,22 @@ class IncrementalQualityIT {
         .isLessThan(0.62); // A fit of all batches has log 2.
   }
 
+  @Test
+  void theLinearWeightsOfAFactorizationMachineFollowDriftToo() {
+    IncrementalLearner<FMClassificationModel> learner =
+        new FMClassifier().setFactorSize(2).setSeed(1).incremental(folder.toString());
+    for (int id = 0; id < 5; id++) {
+      learner.update(Batches.clicks(2000, 1000, 20, id < 2 ? 1 : -1, id), id);
+      if (id <= 2) {
+        assertThat(learner.explain())
+            .containsPattern(id < 2 ? "Drift: +none" : "Drift: +standard deviation");
+      }
+    }
+
+    assertThat(Clicks.logLoss(learner.model(), Batches.clicks(2000, 1000, 20, -1, 9)))
+        .isLessThan(0.63);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"sync", "async", "gossip"})
   @Sampled(3)

@@ -416,7 +416,10 @@ public final class BatchProblem {
 
   /** Returns what {@link #finish} needs to know about the batch, given the trained weights. */
   public BatchSums sums(double[] weights) {
-    boolean hasGradient = mayMeasureSlopes() || objective.regularizer().l1() > 0;
+    boolean hasGradient =
+        mayMeasureSlopes()
+            || (mayDrift() && remainder.replayedWeight > 0)
+            || objective.regularizer().l1() > 0;
     return new BatchSums(objective.model(), before, weights, coupling != null, hasGradient);
   }
 
@@ -457,7 +460,7 @@ public final class BatchProblem {
         slope = measures ? slope : Math.max(-fitWeight * l1[p], Math.min(fitWeight * l1[p], slope));
       }
       double curvature = rest.diagonal()[p] + fitMeanWeight * sums[p];
-      curvature /= 1 + spread * curvature;
+      curvature /= isFactor(model, p) ? 1 : 1 + spread * curvature;
       rows[at(p)] = weights[p] * change.unit(p);
       rows[at(p) + SLOPE] = slope * change.labelUnit() / unit(p);
       rows[at(p) + CURVATURE] = curvature / (unit(p) * unit(p));
@@ -505,7 +508,8 @@ public final class BatchProblem {
     Drift seen = new Drift(BatchSums.dispersion(own));
     for (int p = 0; p < weights.length; p++) {
       double earlier = remainder.earlierCurvature(p);
-      if (earlier > ridge[p]) { // Otherwise a change says more about the prior than about drift.
+      // Below the ridge, a change says more about the prior than about drift.
+      if (earlier > ridge[p] && !isFactor(objective.model(), p)) {
         earlier = (earlier + ridge[p]) / meanWeight;
         // The change that the batch's slope would have caused without the replayed rows' coupling.
         double step =

@@ -36,7 +36,7 @@ public record BatchSums(
 
   /**
    * Returns the variance of the loss's slope over its curvature, which is 1 for a likelihood that
-   * fits. It is NaN unless the model is linear and not coupled.
+   * fits. It is NaN for a softmax or a coupled linear model.
    */
   static double dispersion(double[] sums) {
     return sums[sums.length - 3] / sums[sums.length - 2];
@@ -115,6 +115,8 @@ public record BatchSums(
   private void addRows(ExampleBlock block, double[] sums) {
     int width = model.parametersPerFeature();
     double[] scores = model instanceof Softmax ? null : model.scores(block, weights);
+    double[] earlier =
+        model instanceof FactorizationMachine ? model.scores(block, before) : new double[0];
     for (int r = 0; r < block.numRows(); r++) {
       int[] columns = new int[block.rowLength(r)];
       double[] values = new double[columns.length];
@@ -128,6 +130,9 @@ public record BatchSums(
         toFactorSlopes(machine, at, slopes, block.weight(r), sums);
         double c = block.weight(r) * curvature(machine.loss(), scores[r], block.label(r));
         addOuter(at, slopes, 0, 1, c, sums);
+        sums[sums.length - 3] +=
+            Math.pow(block.weight(r) * machine.loss().derivative(earlier[r], block.label(r)), 2);
+        sums[sums.length - 2] += c;
       } else {
         Loss loss = ((LinearModel) model).loss();
         addOuter(

@@ -110,13 +110,14 @@ public final class IncrementalPlan {
   }
 
   /**
-   * Returns true if a batch estimates {@link Drift}. With a given penalty or the full Hessian, the
-   * model is meant to equal a fit of all batches.
+   * Returns true if a batch estimates the {@link Drift} of its linear weights. With a given penalty
+   * or the full Hessian, the model is meant to equal a fit of all batches.
    */
   public static boolean followsDrift(Model model, int numFeatures, boolean estimatesPrior) {
-    return estimatesPrior
-        && ModelFamily.of(model).has(ModelFamily.Trait.LINEAR)
-        && !isCoupled(model, numFeatures);
+    boolean hasLinearWeights =
+        ModelFamily.of(model).has(ModelFamily.Trait.LINEAR)
+            || (numFeatures > 0 && ModelFamily.of(model).linearPart() != null);
+    return estimatesPrior && hasLinearWeights && !isCoupled(model, numFeatures);
   }
 
   /** Returns the request for a batch, which holds out no rows and has its penalty already. */
