@@ -2,7 +2,7 @@ package dev.triptych.core.training;
 
 import dev.triptych.core.data.Prefetch;
 import dev.triptych.core.kernel.FactorTable;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 
 /**
  * One core's copy of those features of a {@link WeightTable} that its rows have used since the last
@@ -83,19 +83,22 @@ public final class FactorCopy {
    * @return false if a weight is no longer finite
    */
   public static boolean merge(FactorCopy[] copies, WeightTable source, Cores cores) {
-    AtomicBoolean isFinite = new AtomicBoolean(true);
-    cores.runRanges(
-        copies.length,
-        copies[0].positions.length,
-        (first, end) -> {
-          if (!merge(copies, first, end, source)) {
-            isFinite.set(false);
-          }
-        });
+    long numFeatures = copies[0].positions.length;
+    int numParts = copies.length;
+    boolean[] areFinite = new boolean[numParts];
+    cores.run(
+        numParts,
+        part ->
+            areFinite[part] =
+                merge(
+                    copies,
+                    (int) (numFeatures * part / numParts),
+                    (int) (numFeatures * (part + 1) / numParts),
+                    source));
     for (FactorCopy copy : copies) {
       copy.size = 0;
     }
-    return isFinite.get();
+    return IntStream.range(0, numParts).allMatch(part -> areFinite[part]);
   }
 
   private static boolean merge(FactorCopy[] copies, int first, int end, WeightTable source) {
