@@ -99,8 +99,11 @@ final class Optimum {
       double[] terms = subject.terms(rows.get(i).dot(point), examples.get(i).label(), smoothing);
       for (int a = 0; a < at.length; a++) {
         gradient[at[a]] += terms[1] * x[a] / rows.size();
-        for (int b = 0; b < at.length; b++) {
-          hessian[at[a]][at[b]] += terms[2] * x[a] * x[b] / rows.size();
+        double curvature = terms[2] * x[a] / rows.size();
+        double[] lower = hessian[at[a]];
+        // Subnormal products are slow, and add nothing.
+        for (int b = 0; Math.abs(curvature) > 1e-200 && b <= a; b++) {
+          lower[at[b]] += curvature * x[b];
         }
       }
     }
@@ -108,6 +111,9 @@ final class Optimum {
       double penalty = j < size ? regParam : 0;
       gradient[j] += penalty * weights.getEntry(j);
       hessian[j][j] += penalty + 1e-12 * (hessian[j][j] + 1e-3);
+      for (int k = 0; k < j; k++) {
+        hessian[k][j] = hessian[j][k];
+      }
     }
     return new LUDecomposition(new Array2DRowRealMatrix(hessian, false), 0)
         .getSolver()
