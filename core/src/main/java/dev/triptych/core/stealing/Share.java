@@ -86,7 +86,8 @@ final class Share {
       long nextRows = end < rowsPerBlock.length ? rowsPerBlock[end] : 0;
       boolean isComplete =
           rows >= minRows && Math.abs(missing) <= MAX_MISFIT * rows && missing <= nextRows / 2.0;
-      boolean leavesEnough = left - rows >= Math.max(minRows, (1 - MAX_MISFIT) * rowsPerStep);
+      boolean leavesEnough =
+          left - rows >= Math.max((double) minRows, (1 - MAX_MISFIT) * rowsPerStep);
       if (end == rowsPerBlock.length || (isComplete && leavesEnough)) {
         cursors.add(new Cursor(new Chunk(owner, first, end), steps, passes));
         left -= rows;

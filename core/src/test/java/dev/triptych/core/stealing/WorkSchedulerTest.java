@@ -245,7 +245,7 @@ class WorkSchedulerTest {
   void theFirstEpochOfLongRoundsReachesNearlyAllRows(int numRounds) {
     int batchesPerRound = 34;
     int batchSize = 3600;
-    long rowsPerRound = batchSize * batchesPerRound;
+    long rowsPerRound = (long) batchSize * batchesPerRound;
     for (int numBlocks = 1; numBlocks <= 500; numBlocks++) {
       long[] blocks = new long[numBlocks];
       Arrays.fill(blocks, numRounds * rowsPerRound / numBlocks - 1);
