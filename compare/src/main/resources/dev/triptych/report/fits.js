@@ -81,10 +81,11 @@ function drawFitCurves(entries) {
   const direct = entries.filter((entry) => !iterative.includes(entry)).map((entry) => entry.label + " records no curve.");
   kinds.forEach((kind, position) => {
     const shown = iterative.filter((entry) => entry.rows === kind);
+    const returns = extraPhases(shown.map((entry) => runs[entry.run])).includes("best-weights") ? ["The last step returns to the best weights."] : [];
     chart(position === 0 ? "fit-curves" : "fit-curves-" + position, byId("fits"), {
       title: "Convergence of " + (kinds.length === 1 ? "each fit" : new Intl.ListFormat("en-GB").format(shown.map((entry) => entry.label))),
       conditions: "",
-      note: position === 0 ? direct.join(" ") : "Trained or validated on other rows, so the losses of these charts cannot be compared.",
+      note: (position === 0 ? direct : ["Trained or validated on other rows, so the losses of these charts cannot be compared."]).concat(returns).join(" "),
       option: () => fitCurvesOption(shown),
       phases: extraPhases(shown.map((entry) => runs[entry.run])).filter((phase) => phase === "refinement"),
       table: () => ({ columns: ["run", "seconds", "epochs", "objective", "validationLoss"], rows: shown.flatMap((entry) => runs[entry.run].trace.map((point) => [entry.label, point.seconds, point.epochs, point.objective, point.validationLoss])) }),

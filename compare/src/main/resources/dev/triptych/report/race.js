@@ -69,9 +69,10 @@ function raceEnd(entries, across) {
   return reached > 0 ? 1.15 * reached : Math.max(...entries.flatMap((entry) => runs[entry.run].trace.map((point) => point[across.key])));
 }
 
-/** Held-out curves differ only near their best, so the axis leaves out the steep beginning. */
-function heldOutRange(entries) {
-  const curves = entries.map((entry) => racePoints(entry).map((point) => point[raceQuantity.key])).filter((ys) => ys.length > 0);
+/** Held-out curves differ only near their best, so the axis leaves out the steep beginning. It shows some of each curve. */
+function heldOutRange(entries, across) {
+  const end = raceEnd(entries, across);
+  const curves = entries.map((entry) => racePoints(entry).filter((point) => point[across.key] <= end).map((point) => point[raceQuantity.key])).filter((ys) => ys.length > 0);
   if (curves.length === 0) return {};
   const isRising = raceQuantity.key === "validationMetric" && ["AUC", "accuracy"].includes(heldOutName);
   const [best, worst] = isRising ? [Math.max, Math.min] : [Math.min, Math.max];
@@ -82,7 +83,7 @@ function heldOutRange(entries) {
   return span === 0 ? { scale: true } : { min: Math.min(...ends), max: Math.max(...ends) };
 }
 
-function raceYAxis(contest) {
+function raceYAxis(contest, across) {
   const axisLabel = { formatter: raceQuantity.words, showMinLabel: false, showMaxLabel: false };
   const lowest = isObjective() && isRanked() && left(ranking.value) > 0 ? Math.min(0.02, left(ranking.value) / 5) : 3e-4;
   // A stale gradient's harm shows only beside the values before it.
@@ -90,7 +91,7 @@ function raceYAxis(contest) {
   const marks = alike(contest).map((entry) => raceMark(entry, raceAxis)).filter(Boolean).map(({ value }) => value[1]).concat(before).map((y) => y / 1.5);
   // Long first steps overshoot, and the mean of nodes that disagree can stay far worse than the start.
   const peaks = alike(contest).flatMap((entry) => racePoints(entry).map((point) => Math.min(left(point.objective), entry.disagrees ? Infinity : MAX_OVERSHOOT)));
-  return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: 1.1 * Math.max(1, ...peaks) } : heldOutRange(alike(contest))) };
+  return { name: raceQuantity.name, axisLabel, splitLine: { show: false }, ...(isObjective() ? { type: "log", min: Math.min(lowest, ...marks), max: 1.1 * Math.max(1, ...peaks) } : heldOutRange(alike(contest), across)) };
 }
 
 const racePhases = (contest) => extraPhases(contest.entries.map((entry) => runs[entry.run])).filter((phase) => phase !== "best-weights");
@@ -108,7 +109,7 @@ function raceOption(contest, width, across) {
     legend: { data: names, bottom: 3, padding: [2, 0], itemWidth: 16, itemHeight: 8, itemGap: 8, selectedMode: false, textStyle: { color: t.ink } },
     tooltip: { ...tooltipStyle(t), trigger: "axis", axisPointer: { lineStyle: { color: t.muted } } },
     xAxis: acrossAxis(t, { type: "value", name: across.name, min: 0, max: raceEnd(alike(contest), across), splitLine: { show: false }, axisLabel: { formatter: across.label ?? ((x) => number(x, 3)), showMaxLabel: false } }),
-    yAxis: valueAxis(t, { min: null, max: null, ...raceYAxis(contest) }),
+    yAxis: valueAxis(t, { min: null, max: null, ...raceYAxis(contest, across) }),
     series: contest.entries.map((entry, k) => {
       const data = raceCurve(entry, across);
       const mark = raceMark(entry, across);

@@ -509,6 +509,21 @@ class ReportIT {
   }
 
   @Test
+  void aModeThatImprovesOnlyAfterTheChartEndsIsStillOnIt() throws IOException {
+    ReportFiles.write(
+        folder.resolve("late"),
+        HandMade.file(
+            null,
+            0.0,
+            HandMade.run("sync", 1, .1, .003).heldOut(.6, .5),
+            HandMade.run("async", 1, .9, .9, .9, .9).heldOut(.9, .9, .9, .5)));
+    open("late", 1440);
+    browser().find("#race-quantity label:has(input[value=validationLoss])").click();
+
+    assertThat(browser().script("return triptych.charts.race0.getOption().yAxis[0].max > 0.9")).isEqualTo(true);
+  }
+
+  @Test
   void threeModesOfEightWorkersWithFiveSeedsStayBelowFiveMegabytes() throws IOException {
     List<Run> runs = new ArrayList<>();
     for (int seed = 1; seed <= 5; seed++) {
