@@ -98,11 +98,9 @@ final class SparkOptions {
     // Tasks that need each other must not wait seconds for the executor that has their block.
     conf.setIfMissing("spark.locality.wait", "0s");
     if (plugin != null) {
-      String others = conf.get("spark.plugins", "");
-      if (!others.contains(plugin)) {
-        conf.set("spark.plugins", others.isEmpty() ? plugin : others + "," + plugin);
-      }
+      addClass(conf, "spark.plugins", plugin);
     }
+    addClass(conf, "spark.extraListeners", FailedExecutors.class.getName());
     if (!local || conf.get("spark.master").startsWith("local-cluster")) {
       // Executors need our classes; spark-submit has said so already, bin/triptych has not.
       for (String jar : JavaSparkContext.jarOfClass(SparkOptions.class)) {
@@ -122,8 +120,15 @@ final class SparkOptions {
       return session;
     } catch (Exception e) {
       String url = conf.get("spark.master");
-      throw new InvalidInputException(
-          "--master " + url + ": Spark did not start: " + InvalidInputException.firstLine(e), e);
+      String cause = FailedExecutors.failure().orElse(InvalidInputException.firstLine(e));
+      throw new InvalidInputException("--master " + url + ": Spark did not start: " + cause, e);
+    }
+  }
+
+  private static void addClass(SparkConf conf, String list, String name) {
+    String others = conf.get(list, "");
+    if (!others.contains(name)) {
+      conf.set(list, others.isEmpty() ? name : others + "," + name);
     }
   }
 

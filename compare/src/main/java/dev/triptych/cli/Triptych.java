@@ -139,7 +139,7 @@ public final class Triptych extends Subcommand {
       }
     }
     // Spark puts stack traces into its messages; the first line says what happened.
-    complain(err, e.toString().lines().findFirst().orElse(""));
+    complain(err, FailedExecutors.failure().orElse(e.toString().lines().findFirst().orElse("")));
     if (System.getenv("TRIPTYCH_TRACE") != null) {
       Utils.exceptionString(e).lines().forEach(line -> err.println(withoutSecrets(line)));
     } else {
