@@ -3,7 +3,9 @@ package dev.triptych.experiment;
 import dev.triptych.core.metrics.FitQuality;
 import dev.triptych.core.plan.Choice;
 import dev.triptych.core.plan.CostModel;
+import dev.triptych.core.plan.ExecutorSpeeds;
 import dev.triptych.core.plan.ModelFamily;
+import dev.triptych.core.training.Decision;
 import dev.triptych.core.training.TrainingRun;
 import dev.triptych.experiment.Fitter.Setup;
 import dev.triptych.experiment.Scheduler.Need;
@@ -66,6 +68,7 @@ final class FitMeasure implements Trials.Measure {
     final List<Timing> timings = new ArrayList<>();
     @Nullable FitQuality quality;
     String layout = "";
+    @Nullable Decision slowHost;
     int numTrainers;
 
     Entry(Setup setup, @Nullable Entry usual) {
@@ -430,6 +433,7 @@ final class FitMeasure implements Trials.Measure {
       if (repetition(round) == 0) {
         log.keep(logged, entry.usual == null);
         entry.layout = layouts.describe(timed.run());
+        entry.slowHost = ExecutorSpeeds.spared(timed.run().plan().decisions());
         entry.numTrainers = timed.run().workers().size();
       }
       entry.quality = round == 0 ? timed.quality() : entry.quality;
@@ -501,6 +505,7 @@ final class FitMeasure implements Trials.Measure {
               candidates.isEmpty() && entry.variant.mode() == fitter.givenMode(),
               position < 0 ? null : (Integer) position,
               entry.layout,
+              entry.slowHost == null ? null : entry.slowHost.value(),
               entry.quality,
               List.copyOf(entry.timings)));
     }

@@ -121,11 +121,14 @@ record FitText(RunsFile file, WholeFits ranking) {
     Candidate advised = ranking.advised();
     List<String> sentences = new ArrayList<>();
     Candidate next = runnerUp();
-    if (next != null
-        && WholeFits.beats(advised, next)
-        && next.isCold() == advised.isCold()
-        && typical(next).share() == typical(advised).share()) {
+    if (next == null
+        || !WholeFits.beats(advised, next)
+        || next.isCold() != advised.isCold()
+        || typical(next).share() != typical(advised).share()) {
+      anySlowHost().ifPresent(sentences::add);
+    } else {
       slowHost(advised.label(), planOf(advised), next.label(), planOf(next))
+          .or(this::anySlowHost)
           .ifPresent(sentences::add);
       Map<String, Double> own = typical(advised).stages();
       typical(next).stages().entrySet().stream()
@@ -209,6 +212,18 @@ record FitText(RunsFile file, WholeFits ranking) {
 
   private List<Decision> planOf(Candidate candidate) {
     return file.runs().get(Objects.requireNonNull(candidate.run())).plan();
+  }
+
+  private Optional<String> anySlowHost() {
+    return slowHost(ranking.finished().stream().map(this::planOf).toList());
+  }
+
+  /** Names a slow host that one of these plans has found. */
+  static Optional<String> slowHost(List<List<Decision>> plans) {
+    return plans.stream()
+        .flatMap(plan -> ExecutorSpeeds.lineIn(plan).stream())
+        .findFirst()
+        .map(line -> "A host was slow: " + line.reason() + ".");
   }
 
   /** Names a slow host if only the winner's plan has spared it an equal share. */

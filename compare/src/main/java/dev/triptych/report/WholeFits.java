@@ -48,6 +48,8 @@ public record WholeFits(
    * @param asGiven whether it is what runs without advice
    * @param run position of its first run in the file; absent if no fit finished
    * @param layout such as {@code 2 replicas of 4 cores}
+   * @param slowHost how its plan spared a slow host an equal share of the rows; absent if it did
+   *     not
    * @param quality on rows that its warm-up did not train on, if measured
    */
   public record Candidate(
@@ -55,6 +57,7 @@ public record WholeFits(
       boolean asGiven,
       @Nullable Integer run,
       String layout,
+      @Nullable String slowHost,
       @Nullable FitQuality quality,
       List<Timing> timings) {
 
@@ -164,6 +167,7 @@ public record WholeFits(
               each.asGiven && offset == 0,
               each.run == null ? null : (Integer) (each.run + offset),
               each.layout,
+              each.slowHost,
               each.quality,
               each.timings));
     }
@@ -176,12 +180,30 @@ public record WholeFits(
     List<Candidate> good =
         ranked().stream().filter(each -> each.run() != null && !isWorse(each)).toList();
     Candidate given = given();
-    return given == null || !good.contains(given)
-        ? Collections.min(good, byTime)
-        : good.stream()
-            .filter(each -> mayReplace(each, given) && beats(each, given))
-            .min(byTime)
-            .orElse(given);
+    if (given == null || !good.contains(given)) {
+      return Collections.min(good, byTime);
+    }
+    List<Candidate> possible = good.stream().filter(each -> mayReplace(each, given)).toList();
+    return possible.stream()
+        .filter(each -> beats(each, given))
+        .min(byTime)
+        .or(() -> possible.stream().filter(each -> promisesMore(each, given)).min(byTime))
+        .orElse(given);
+  }
+
+  /**
+   * Without warm fits to compare, a fit that spares a slow host is likelier to win than one that
+   * waits for it.
+   */
+  private static boolean promisesMore(Candidate rival, Candidate given) {
+    Timing own = rival.inRound(0);
+    Timing other = given.inRound(0);
+    return rival.slowHost != null
+        && given.slowHost == null
+        && ratios(rival, given).isEmpty()
+        && own != null
+        && other != null
+        && own.seconds() < other.seconds();
   }
 
   private static double secondsOnAllRows(Candidate candidate) {

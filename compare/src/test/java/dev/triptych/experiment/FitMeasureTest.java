@@ -24,6 +24,7 @@ class FitMeasureTest {
         0,
         "",
         null,
+        null,
         IntStream.range(0, numRounds)
             .mapToObj(round -> new Timing(round, 1, 1, true, seconds, Map.of()))
             .toList());
@@ -68,7 +69,7 @@ class FitMeasureTest {
             .mapToObj(k -> new Timing(k, 1, 1, true, Double.parseDouble(seconds[k]), Map.of()))
             .toList();
     WholeFits ranking =
-        new WholeFits(List.of(new Candidate("a", true, 0, "", null, timings)), null);
+        new WholeFits(List.of(new Candidate("a", true, 0, "", null, null, timings)), null);
 
     assertThat(next(ranking, seconds.length, left, 0)).hasSize(expected);
   }

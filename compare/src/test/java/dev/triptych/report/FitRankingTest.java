@@ -26,7 +26,13 @@ class FitRankingTest {
       timings.add(new Timing(timings.size(), 1, 1, seconds > 0, Math.abs(seconds), Map.of()));
     }
     return new Candidate(
-        label, label.equals("given"), timings.get(0).finished() ? 0 : null, "", quality, timings);
+        label,
+        label.equals("given"),
+        timings.get(0).finished() ? 0 : null,
+        "",
+        label.equals("sparing") ? "no replica there" : null,
+        quality,
+        timings);
   }
 
   private static FitQuality loss(double mean, double noise) {
@@ -196,6 +202,18 @@ class FitRankingTest {
         .isEqualTo("Use given: its whole fit took 2 s, and the held-out loss of rival was worse.");
   }
 
+  @ParameterizedTest
+  @CsvSource({"16, 12, sparing, false", "12, 16, given, false", "16 5 5, 12 6 6, given, true"})
+  void aFitThatSparesASlowHostIsAdvisedUntilWarmFitsSayOtherwise(
+      String given, String sparing, String advised, boolean isDecided) {
+    WholeFits ranking =
+        new WholeFits(
+            List.of(candidate("given", given, null), candidate("sparing", sparing, null)), null);
+
+    assertThat(ranking.advised().label()).isEqualTo(advised);
+    assertThat(ranking.isDecided(false)).isEqualTo(isDecided);
+  }
+
   @Test
   void aSlowHostIsTheReasonOnlyIfTheLoserGaveItAnEqualShare() {
     String evidence = "executor 1 on h1 read the input at 20% of the usual speed";
@@ -208,6 +226,8 @@ class FitRankingTest {
             "sync waited for a slow host, whereas async had fewer rows there: " + evidence + ".");
     assertThat(FitText.slowHost("async", fewer, "sync", fewer)).isEmpty();
     assertThat(FitText.slowHost("gossip", equal, "sync", List.of())).isEmpty();
+    assertThat(FitText.slowHost(List.of(List.of(), equal, fewer)))
+        .contains("A host was slow: " + evidence + ".");
   }
 
   @Test

@@ -520,7 +520,8 @@ class ReportIT {
     open("late", 1440);
     browser().find("#race-quantity label:has(input[value=validationLoss])").click();
 
-    assertThat(browser().script("return triptych.charts.race0.getOption().yAxis[0].max > 0.9")).isEqualTo(true);
+    assertThat(browser().script("return triptych.charts.race0.getOption().yAxis[0].max > 0.9"))
+        .isEqualTo(true);
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -112,12 +113,14 @@ public record ExecutorSpeeds(List<Executor> slow) {
     return List.of(new Decision(TOPIC, use, evidence));
   }
 
+  /** Returns the line of a plan that names slow executors, if it has one. */
+  public static Optional<Decision> lineIn(List<Decision> plan) {
+    return plan.stream().filter(line -> line.topic().equals(TOPIC)).findFirst();
+  }
+
   /** Returns the line of a plan that spares slow executors their equal share, or null. */
   public static @Nullable Decision spared(List<Decision> plan) {
-    return plan.stream()
-        .filter(line -> line.topic().equals(TOPIC) && !line.value().equals(EQUAL_SHARE))
-        .findFirst()
-        .orElse(null);
+    return lineIn(plan).filter(line -> !line.value().equals(EQUAL_SHARE)).orElse(null);
   }
 
   /** Notices that a replica has become much slower than it was before. Not thread-safe. */
