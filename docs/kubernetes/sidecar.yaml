@@ -5,7 +5,7 @@ kind: Job
 metadata:
   name: triptych-train
 spec:
-  backoffLimit: 0
+  backoffLimit: 2
   template:
     spec:
       serviceAccountName: spark
@@ -86,7 +86,7 @@ spec:
             - --conf=spark.driver.host=$(POD_IP)
             - --conf=spark.kubernetes.namespace=$(POD_NAMESPACE)
             - --conf=spark.kubernetes.driver.pod.name=$(POD_NAME) # owns the executors, which are deleted with it
-            - --conf=spark.executor.instances=4
+            - --conf=spark.executor.instances=2
             - --conf=spark.executor.cores=2
             - --conf=spark.kubernetes.container.image=triptych:0.1.0
             - --conf=spark.jars.ivy=/tmp/.ivy # for --packages: the image's user has no home directory
@@ -103,12 +103,13 @@ spec:
             - --conf=spark.kubernetes.executor.secretKeyRef.AWS_SECRET_ACCESS_KEY=triptych-s3:AWS_SECRET_ACCESS_KEY
             - /opt/triptych/triptych.jar
             - train
-            - --modes=async
+            - --mode=async
             - --deployment=standalone
             - --servers=$(POD_IP):7171
-            - --workers=8
-            - --data=synthetic:clicklog,rows=200000,features=100000,nonzeros=50
-            - --out=s3a://bucket/models/$(POD_NAME) # replace the bucket; the pod's own files are deleted with it
+            - --data=s3a://bucket/clicks.libsvm
+            - --checkpoint-dir=s3a://bucket/checkpoints/clicks
+            - --resume=s3a://bucket/checkpoints/clicks # empty in the first attempt
+            - --out=s3a://bucket/models/$(POD_NAME)
           resources:
             requests:
               cpu: "1"
