@@ -83,6 +83,21 @@ def test_backend_runs_the_script_with_our_estimators(spark, backend, tmp_path):
 
 
 @connect_only
+@pytest.mark.parametrize("mode", ["async", "gossip"])
+def test_backend_fits_in_the_configured_mode(spark, data, backend, mode):
+    def fit(module, **params):
+        return module.FMClassifier(seed=1, maxIter=5, **params).fit(data).linear
+
+    in_sync_mode = fit(classification)
+    try:
+        spark.conf.set("spark.triptych.mode", mode)
+        configured = fit(classification)
+    finally:
+        spark.conf.unset("spark.triptych.mode")
+    assert in_sync_mode == fit(triptych.ml.classification, mode="sync") != configured
+
+
+@connect_only
 @pytest.mark.parametrize(
     "module, name, params, result",
     [
