@@ -327,8 +327,8 @@ class DeclaredParams(JavaParams):
         TypeConverters.toString,
         "how gradients are summed: tree (a Spark job for each sum), all-reduce (among long-running tasks) or "
         "reduce-scatter (the same, but each task updates a slice of the weights); if not set, all-reduce for "
-        "factorization machines, MLPs and lbfgs in local mode, otherwise usually tree. Supported options: tree, "
-        "reduce-scatter, all-reduce.",
+        "factorization machines and MLPs; for lbfgs, usually all-reduce in local mode and tree on a cluster. "
+        "Supported options: tree, reduce-scatter, all-reduce.",
     )
 
     def setAggregation(self, value: str) -> Self:

@@ -353,7 +353,7 @@ public final class Keys {
           .withParam(
               "aggregation",
               "how gradients are summed: tree (a Spark job for each sum), all-reduce (among long-running tasks) or reduce-scatter (the same, but each task updates a slice of the weights)",
-              "all-reduce for factorization machines, MLPs and lbfgs in local mode, otherwise usually tree");
+              "all-reduce for factorization machines and MLPs; for lbfgs, usually all-reduce in local mode and tree on a cluster");
 
   public static final Key<Integer> BACKUP_WORKERS =
       key(Setting.BACKUP_WORKERS, Domain.INTEGER)

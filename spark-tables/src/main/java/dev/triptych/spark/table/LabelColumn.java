@@ -78,7 +78,7 @@ final class LabelColumn {
       Occurrences word = profile.gapWords.byPosition().findFirst().orElse(new Occurrences());
       column.reject(
           word,
-          "a clear class or gap",
+          "a clear class or missing value",
           "set %s %s if it is a class, or %s %s to leave out its rows",
           Setting.CATEGORICAL_COLUMNS,
           column.shownName(),

@@ -199,7 +199,7 @@ final class NumericColumns {
           !FarValues.isNines(marker)
               || (marker > 0
                   && (counts.getOrDefault(marker, 0.0) < 2 || fit.errorAt(marker) < marker / 10)),
-          "the label %s is far from all others; if it marks a gap, set %s=%s, else list the column in %s",
+          "the label %s is far from all others; if it marks a missing value, set %s=%s, else list the column in %s",
           FarValues.plain(marker),
           Setting.MISSING_VALUES,
           FarValues.plain(marker),

@@ -146,7 +146,7 @@ public record TableEncoder(
     LabelColumn label =
         new LabelColumn(Objects.requireNonNull(matched.label()), schema.classes(), kind);
     label.noteMissing(notes);
-    notes.add("Test gaps", matched.imputed());
+    notes.add("Test filled", matched.imputed());
     notes.add("Test unseen", matched.unseen(matched::cleaned, notes));
     RawTable body =
         TotalsRow.removed(matched.table(), columns.keepsNumbers(raw), notes).orElse(raw);
