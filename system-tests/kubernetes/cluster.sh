@@ -18,7 +18,7 @@ check_machine() {
     [[ -w /sys/fs/cgroup/$name ]] || skip "it needs cgroup v1, with a writable /sys/fs/cgroup/$name"
   done
   unshare --net --mount --cgroup true 2>/dev/null || skip "it may not create namespaces"
-  (($(awk '/^MemTotal/ {print $2}' /proc/meminfo) > 20 << 20)) || skip "it needs 20 GB of memory"
+  (($(awk '/^MemTotal/ {print $2}' /proc/meminfo) > 22 << 20)) || skip "it needs 24 GB of memory"
   [[ -f $root/compare/target/triptych.jar ]] || fail "the jar is missing; run mvn -B -DskipTests package"
 }
 
@@ -57,7 +57,7 @@ create_cgroups() {
     case $name in
       cpu) echo 4096 >"${cgroups[-1]}/cpu.shares" ;; # The weight of four threads; the default is that of one.
       cpuset) cp "$parent"/cpuset.{cpus,mems} "${cgroups[-1]}" ;;
-      memory) echo 18G >"${cgroups[-1]}/memory.limit_in_bytes" ;;
+      memory) echo 20G >"${cgroups[-1]}/memory.limit_in_bytes" ;;
     esac
   done
 }

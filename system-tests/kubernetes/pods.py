@@ -126,5 +126,6 @@ class Driver:
             return kubectl("get", "pod", self.pod, "-o", "jsonpath={.status.phase}")
 
         wait_for(f"the end of {self._log}", lambda: not self.is_running() and now() != "Running", seconds)
+        self._log.write_text(kubectl("logs", self.pod))  # A busy node can drop the follower's connection.
         expect(now() == phase, f"expected the phase {phase}, got {now()}; see {self._log}")
         return self.log()
