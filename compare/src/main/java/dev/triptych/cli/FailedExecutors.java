@@ -2,6 +2,7 @@ package dev.triptych.cli;
 
 import java.util.Optional;
 import org.apache.spark.scheduler.SparkListener;
+import org.apache.spark.scheduler.SparkListenerApplicationStart;
 import org.apache.spark.scheduler.SparkListenerExecutorAdded;
 import org.apache.spark.scheduler.SparkListenerExecutorRemoved;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,8 @@ public final class FailedExecutors extends SparkListener {
 
   private boolean hasStarted;
 
-  public FailedExecutors() {
+  @Override
+  public void onApplicationStart(SparkListenerApplicationStart event) {
     failure = null;
   }
 
