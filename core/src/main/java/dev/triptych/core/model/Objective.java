@@ -359,8 +359,8 @@ public final class Objective implements Serializable {
 
   /** Adds the prior's derivatives by the parameters from..to, given all weights. */
   public void addPriorGradient(double[] weights, int from, int to, double[] gradient) {
-    if (prior != null) {
-      prior.addDerivatives(weights, from, to, gradient);
+    for (int p = from; prior != null && p < to; p++) {
+      gradient[p] += prior.derivative(weights, p);
     }
   }
 

@@ -36,19 +36,6 @@ public record Prior(
     return sum;
   }
 
-  /** Adds the derivatives by a range of the parameters. */
-  void addDerivatives(double[] weights, int from, int to, double[] gradient) {
-    if (coupling == null) { // A loop of its own, which the compiler vectorizes.
-      for (int p = from; p < to; p++) {
-        gradient[p] += uncoupledDerivative(weights[p], p);
-      }
-    } else {
-      for (int p = from; p < to; p++) {
-        gradient[p] += derivative(weights, p);
-      }
-    }
-  }
-
   double uncoupledDerivative(double weight, int p) {
     return slope[p] + diagonal[p] * (weight - center[p]);
   }
